@@ -34,6 +34,7 @@ class Forward:
         self.reads_source = head == "causal-lm" and model.config.is_encoder_decoder
         self.vocabulary = self.vocabulary_size()
         self.pads = self.slices = False
+        self.last_layer: Any = None
         tokens = CPU_TOKENS if model.device.type == "cpu" else GPU_TOKENS
         self.max_tokens = min(tokens, MOST_LOGITS // (self.vocabulary if self.language else 1))
         self.last_examples = self.last_tokens = 0  # of the micro-batch that was begun last
@@ -128,6 +129,31 @@ class Forward:
         """One row for each target."""
         targets = self.padded([each["targets"] for each in examples], NO_TARGET)
         return self.run(self.inputs(examples), targets != NO_TARGET)[0]
+
+    def vectors(self, examples: list[Json]) -> torch.Tensor:
+        """What the last layer reads for each target. The layer returns that in place of its output, so the model picks the positions."""
+        if self.last_layer is None:
+            self.last_layer = self.find_last_layer(examples[:1])
+        with self.last_layer.register_forward_hook(lambda _, given, output: given[0]):
+            return self.logits(examples)
+
+    def find_last_layer(self, examples: list[Json]) -> Any:
+        called: list[Any] = []
+        with ExitStack() as hooks:
+            for module in self.model.modules():
+                if isinstance(module, torch.nn.Linear):
+                    hooks.enter_context(module.register_forward_hook(lambda layer, given, output: called.append(layer)))
+            logits = self.logits(examples)
+        last = called[-1]
+
+        def from_vectors() -> torch.Tensor:
+            with last.register_forward_hook(lambda _, given, output: given[0]):
+                vectors = self.logits(examples)
+            return torch.as_tensor(last(vectors)).float()
+
+        if not agrees(from_vectors, logits):
+            raise RefusedError("this model's logits are not those of its last layer, so its head cannot be solved: state local.head: trained")
+        return last
 
     def targets(self, examples: list[Json]) -> torch.Tensor:
         wanted = [target for each in examples for target in each["targets"] if target != NO_TARGET]

@@ -63,11 +63,18 @@ class Loaded:
 
     @torch.no_grad()
     def logits(self, body: Json) -> tuple[Json, torch.Tensor]:
+        return self.by_target(body, self.forward.logits)
+
+    @torch.no_grad()
+    def vectors(self, body: Json) -> tuple[Json, torch.Tensor]:
+        return self.by_target(body, self.forward.vectors)
+
+    def by_target(self, body: Json, compute: Callable[[list[Json]], torch.Tensor]) -> tuple[Json, torch.Tensor]:
         rows: dict[int, torch.Tensor] = {}
         for indices in self.forward.micro_batches(body["examples"]):
             examples = [body["examples"][index] for index in indices]
             counts = [sum(target != NO_TARGET for target in each["targets"]) for each in examples]
-            rows.update(zip(indices, torch.split(self.forward.logits(examples).cpu(), counts), strict=True))
+            rows.update(zip(indices, torch.split(compute(examples).cpu(), counts), strict=True))
         return {}, torch.cat([rows[index] for index in sorted(rows)]) if rows else NOTHING
 
     @torch.no_grad()

@@ -103,6 +103,7 @@ public final class ClientCore {
   private final ClientPorts ports;
   private final ClientStorage storage;
   private final ClientTasks tasks;
+  private final boolean solvesHeads;
   private final SiteConsent consent;
   private final SiteCatalogue catalogue;
   private final SiteRestore restores;
@@ -146,6 +147,7 @@ public final class ClientCore {
     this.ports = ports;
     this.storage = storage;
     this.restores = new SiteRestore(setup, storage, ports.verifier(), audit);
+    this.solvesHeads = trainer.solvesHeads();
     this.finished = storage.finishedModels(datasets, trainer);
     this.tasks =
         new ClientTasks(
@@ -347,11 +349,12 @@ public final class ClientCore {
     return new ClientStatus(
         setup.site().value(),
         doing,
-        task.map(each -> each.id.round()).orElse(0),
+        task.map(each -> each.stage.round()).orElse(0),
         done,
         total,
         connection.map(WireConnection::bytesReceived).orElse(0L),
-        connection.map(WireConnection::bytesSent).orElse(0L));
+        connection.map(WireConnection::bytesSent).orElse(0L),
+        task.map(each -> each.stage.exchange()).orElse(0));
   }
 
   private void connect() {
@@ -570,6 +573,7 @@ public final class ClientCore {
     public List<String> capabilities() {
       return Caller.KNOWN.stream()
           .filter(each -> !storage.isSimulated() || !each.equals(Caller.ANSWERS))
+          .filter(each -> solvesHeads || !each.equals(Caller.SOLVED_HEADS))
           .filter(each -> consent.isAsked() || !each.equals(Caller.CONSENT))
           .toList();
     }

@@ -10,6 +10,7 @@ package io.tributary.client;
  * @param total of them; 0 where there is nothing to count
  * @param bytesReceived on the connection of the moment
  * @param bytesSent likewise
+ * @param headExchange while the head is being solved, the exchange in work, from 1; else 0
  */
 public record ClientStatus(
     String site,
@@ -18,7 +19,20 @@ public record ClientStatus(
     long done,
     long total,
     long bytesReceived,
-    long bytesSent) {
+    long bytesSent,
+    int headExchange) {
+  /** Of a site that is not solving a head. */
+  public ClientStatus(
+      String site,
+      Doing doing,
+      int round,
+      long done,
+      long total,
+      long bytesReceived,
+      long bytesSent) {
+    this(site, doing, round, done, total, bytesReceived, bytesSent, 0);
+  }
+
   /** The things that a site does. */
   public enum Doing {
     /** There is no connection; the site tries again and again. */

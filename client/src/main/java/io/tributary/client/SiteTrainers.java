@@ -252,6 +252,16 @@ public final class SiteTrainers implements LocalTrainer {
   }
 
   @Override
+  public boolean solvesHeads() {
+    return true;
+  }
+
+  @Override
+  public long[] headSums(EvaluationTask task, boolean census, TaskControl control) {
+    return trainer(task.job()).headSums(task, census, control);
+  }
+
+  @Override
   public LocalEvaluation evaluate(EvaluationTask task, TaskControl control) {
     return trainer(task.job()).evaluate(task, control);
   }

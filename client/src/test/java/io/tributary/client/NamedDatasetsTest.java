@@ -318,6 +318,7 @@ final class NamedDatasetsTest extends AskedSite {
         null,
         RowSample.read(
             DataSource.of(table("t.csv", rows, seed).toString()),
-            job("job", "dataset: " + dataset)));
+            job("job", "dataset: " + dataset)),
+        null);
   }
 }

@@ -12,6 +12,7 @@ import io.tributary.common.analysis.SumFormat;
 import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.analysis.result.Findings;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.SummedValues;
 import io.tributary.common.tls.SiteName;
@@ -57,7 +58,7 @@ final class SummedSites {
     JobSpec job = JobSpec.fromJson(stated.toJson());
     AnalysisState state = AnalysisState.first(SummedValues.plan(job), NAMES);
     for (int round = 1; !state.header().ended(); round++) {
-      long[] sums = new long[SummedValues.of(job, round).count()];
+      long[] sums = new long[SummedValues.of(job, Stage.training(round)).count()];
       for (String name : NAMES) {
         SiteAnalysis<?> site = site(job, name, 1); // anew, as after a kill
         site.requireRules();

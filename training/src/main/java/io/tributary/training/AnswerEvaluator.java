@@ -6,6 +6,8 @@ import io.tributary.common.model.TextModelConfig;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.torch.TorchEngine;
+import java.util.function.BiConsumer;
+import java.util.function.ObjIntConsumer;
 
 /**
  * Computes loss and accuracy of batches: adds up cross-entropy and right answers. Of a model that
@@ -41,8 +43,13 @@ final class AnswerEvaluator {
       right += score.right();
       targets += batch.targetCount();
     } else {
-      model.logitsAtTargets(parameters, batch, (logits, slot) -> addSlot(logits, batch, slot));
+      add((same, each) -> model.logitsAtTargets(parameters, same, each), batch);
     }
+  }
+
+  /** The same for anything that gives the logits of each slot with a target. */
+  void add(BiConsumer<TokenBatch, ObjIntConsumer<float[]>> model, TokenBatch batch) {
+    model.accept(batch, (logits, slot) -> addSlot(logits, batch, slot));
     if (entities != null) {
       entities.add(batch, answered);
     }

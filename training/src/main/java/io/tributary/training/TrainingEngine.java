@@ -1,6 +1,8 @@
 package io.tributary.training;
 
 import io.tributary.common.algorithm.LocalTraining;
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.head.LastLayer;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
@@ -8,6 +10,7 @@ import io.tributary.common.tensor.Layout;
 import io.tributary.training.backend.BackendKind;
 import io.tributary.training.engine.ClassWeights;
 import io.tributary.training.engine.ComputeThreads;
+import io.tributary.training.engine.HeadEncoder;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.Precision;
 import io.tributary.training.engine.TokenBatch;
@@ -15,6 +18,8 @@ import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.Examples;
 import io.tributary.training.examples.RecordExamples;
 import io.tributary.training.frozen.FrozenHead;
+import io.tributary.training.frozen.HeadVectors;
+import io.tributary.training.frozen.OwnClasses;
 import io.tributary.training.natives.PlatformSupport;
 import java.util.Map;
 import java.util.Objects;
@@ -180,9 +185,16 @@ public final class TrainingEngine implements AutoCloseable {
       TrainingProgress progress,
       Runnable checkNotCancelled) {
     requireFitting(base, data);
+    Optional<LastLayer> solved =
+        Optional.ofNullable(local.head()).flatMap(any -> LastLayer.of(config));
+    Optional<OwnClasses> classes =
+        solved.map(any -> new OwnClasses(config, data.training(batchSeed, 0)));
+    if (classes.filter(OwnClasses::isOnlyOne).isPresent()) {
+      return new TrainingResult(base.clone(), data.trainingCount(), 0, Double.NaN);
+    }
     Loaded model = load(base, local.batchSize(), true);
     encodeAhead(() -> data.training(batchSeed, 0), checkNotCancelled);
-    float[] parameters = model.parameters().clone();
+    float[] parameters = classes.map(own -> own.limit(base)).orElseGet(model.parameters()::clone);
     int steps = stepCount(data, local);
     long examplesLeft = examplesRead(data.trainingCount(), local);
     BatchStream batches = new BatchStream(data, batchSeed);
@@ -190,7 +202,12 @@ public final class TrainingEngine implements AutoCloseable {
     batch.setClassWeights(classWeights(local));
     float[] gradient = new float[parameters.length];
     ParameterUpdate update =
-        new ParameterUpdate(model.layout(), local, learningRate, model.parameters(), moments)
+        new ParameterUpdate(
+                solved.map(LastLayer::frozen).orElse(model.layout()),
+                local,
+                learningRate,
+                model.parameters(),
+                moments)
             .correctedBy(correction);
     double lossSum = 0;
     for (int step = 1; step <= steps; step++) {
@@ -205,6 +222,7 @@ public final class TrainingEngine implements AutoCloseable {
       lossSum += loss;
       progress.stepDone(step, steps, loss);
     }
+    solved.ifPresent(last -> last.write(last.read(base), parameters, 0));
     return new TrainingResult(
         frozen == null ? parameters : config.layout().withTrainableValues(base, parameters),
         data.trainingCount(),
@@ -229,8 +247,23 @@ public final class TrainingEngine implements AutoCloseable {
     if (examples.count() == 0) {
       return evaluator.evaluation();
     }
-    Loaded model = load(parameters, batchSize, false);
-    encodeAhead(() -> examples, checkNotCancelled);
+    Consumer<TokenBatch> told = batch -> progress.accept(evaluator.evaluation().targetCount());
+    if (job != null && Exchanges.areIn(job)) {
+      try (HeadVectors cached = headVectors(parameters)) {
+        Consumer<TokenBatch> add = batch -> evaluator.add(cached::logitsAtTargets, batch);
+        inBatches(examples, batchSize, checkNotCancelled, add.andThen(told));
+      }
+    } else {
+      Loaded model = load(parameters, batchSize, false);
+      encodeAhead(() -> examples, checkNotCancelled);
+      Consumer<TokenBatch> add = batch -> evaluator.add(model.engine(), model.parameters(), batch);
+      inBatches(examples, batchSize, checkNotCancelled, add.andThen(told));
+    }
+    return evaluator.evaluation();
+  }
+
+  private void inBatches(
+      Examples examples, int batchSize, Runnable checkNotCancelled, Consumer<TokenBatch> each) {
     TokenBatch batch = TokenBatch.of(config, batchSize);
     for (int first = 0; first < examples.count(); first += batchSize) {
       checkNotCancelled.run();
@@ -238,10 +271,26 @@ public final class TrainingEngine implements AutoCloseable {
       for (int i = 0; i < batchSize && first + i < examples.count(); i++) {
         examples.fill(first + i, batch, i);
       }
-      evaluator.add(model.engine(), model.parameters(), batch);
-      progress.accept(evaluator.evaluation().targetCount());
+      each.accept(batch);
     }
-    return evaluator.evaluation();
+  }
+
+  /**
+   * Returns the sums of one exchange of the job in use, which solves its head.
+   *
+   * @param census whether it is the exchange that describes the vectors
+   * @param progress is told how many examples are done, and may leave by exception
+   */
+  public long[] headSums(
+      float[] parameters, ExampleSource data, boolean census, LongConsumer progress) {
+    requireFitting(parameters, data);
+    try (HeadVectors cached = headVectors(parameters)) {
+      return cached.sums(data, classWeights(job().local()), census, progress).words();
+    }
+  }
+
+  private HeadVectors headVectors(float[] parameters) {
+    return new HeadVectors(config, (HeadEncoder) trainingEngine(EVALUATION_BATCH), parameters);
   }
 
   /** The model in use on one text at a time, until the engine's next task. */

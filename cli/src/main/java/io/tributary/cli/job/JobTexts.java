@@ -107,7 +107,11 @@ final class JobTexts {
         status.round(),
         objective == Objective.ANALYSIS ? "at most " : "",
         status.rounds(),
-        waits || status.phase() == null ? "" : " (" + status.phase() + ")",
+        waits || status.phase() == null
+            ? ""
+            : status.headExchange() != null
+                ? " (solving the head, exchange " + status.headExchange() + ")"
+                : " (" + status.phase() + ")",
         status.seconds());
     if (status.waiting() != null) {
       out.println("it " + JobLine.waits(status.waiting()));

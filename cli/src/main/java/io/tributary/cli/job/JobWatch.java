@@ -6,6 +6,7 @@ import io.tributary.cli.progress.JobLine;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
@@ -150,6 +151,10 @@ final class JobWatch {
         analysis || round.heldOut() == null || round.heldOut().statistics() != null
             ? null
             : round.heldOut().loss();
+    String scored = loss == null ? "" : String.format(Locale.ROOT, ", validation loss %.3f", loss);
+    if (round.outcome().equals(Exchanges.SOLVED)) {
+      return round.reason() + scored;
+    }
     return "round "
         + round.round()
         + (analysis ? "" : " of " + status.rounds())
@@ -157,6 +162,6 @@ final class JobWatch {
         + ": "
         + round.outcome()
         + (round.reason() == null || round.modelDigest() != null ? "" : " (" + round.reason() + ")")
-        + (loss == null ? "" : String.format(Locale.ROOT, ", validation loss %.3f", loss));
+        + scored;
   }
 }

@@ -135,11 +135,13 @@ public final class JobLine {
   /** Where a running job stands. */
   public String text(JobStatus status) {
     String where =
-        status.roundsAtMost() != null
-            ? "round " + status.round() + " of at most " + status.rounds()
-            : status.round() == 0
-                ? "initial model"
-                : "round " + status.round() + " of " + status.rounds();
+        status.headExchange() != null
+            ? "solving the head, exchange " + status.headExchange()
+            : status.roundsAtMost() != null
+                ? "round " + status.round() + " of at most " + status.rounds()
+                : status.round() == 0
+                    ? "initial model"
+                    : "round " + status.round() + " of " + status.rounds();
     if (status.waiting() != null) {
       return where
           + " "
@@ -168,7 +170,14 @@ public final class JobLine {
   }
 
   private String work(JobStatus status, String who) {
-    String now = status.round() + " " + status.attempt() + " " + status.state();
+    String now =
+        status.round()
+            + " "
+            + status.attempt()
+            + " "
+            + status.state()
+            + " "
+            + status.headExchange();
     if (!now.equals(phase)) {
       phase = now;
       counted.clear();
@@ -189,7 +198,9 @@ public final class JobLine {
       }
     }
     String left = "";
-    if (status.round() > 0 && status.roundsAtMost() == null) {
+    if (status.headExchange() != null) {
+      left = total == 0 ? "" : timeLeft.after(now, done, total);
+    } else if (status.round() > 0 && status.roundsAtMost() == null) {
       long part = judging ? ROUND : total == 0 ? 0 : ROUND * done / total;
       // The first round also loads and encodes, so the later ones are timed anew.
       left =
@@ -205,7 +216,13 @@ public final class JobLine {
       return String.format(
           Locale.ROOT, "waiting for %s, %.1f MB sent%s", who, status.bytesDown() / MEGA, left);
     }
-    return (judging ? "evaluated " : "step ") + done + " of " + total + " at " + who + left;
+    return (judging ? "evaluated " : status.headExchange() != null ? "record " : "step ")
+        + done
+        + " of "
+        + total
+        + " at "
+        + who
+        + left;
   }
 
   private static String connected(List<String> sites, int wanted) {

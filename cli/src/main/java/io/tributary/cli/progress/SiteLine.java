@@ -48,7 +48,10 @@ public final class SiteLine {
         sites.size() == 1
             ? busiest.site() + ": "
             : connected + " of " + sites.size() + " sites connected; " + busiest.site() + ": ";
-    String round = busiest.round() == 0 ? "initial model, " : "round " + busiest.round() + ", ";
+    String round =
+        busiest.headExchange() > 0
+            ? "solving the head, exchange " + busiest.headExchange() + ", "
+            : busiest.round() == 0 ? "initial model, " : "round " + busiest.round() + ", ";
     String left =
         busiest.total() == 0
             ? ""
@@ -66,7 +69,11 @@ public final class SiteLine {
       case RECEIVING -> Activity.working(who + round + "receiving the model, part " + count);
       case TRAINING ->
           Activity.working(
-              who + round + (busiest.total() == 0 ? "preparing to train" : "step " + count));
+              who
+                  + round
+                  + (busiest.total() == 0
+                      ? "preparing to train"
+                      : (busiest.headExchange() > 0 ? "record " : "step ") + count));
       case EVALUATING ->
           Activity.working(
               who

@@ -5,6 +5,7 @@ import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Table;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.Scores;
@@ -59,6 +60,7 @@ final class RunPrinter implements RunListener {
             job.countsRightTokens() ? Objective.CLASSIFICATION : job.objective());
     display.onTest(job.evaluatesOnTest());
     if (job.finetunesOnImages()
+        && !Exchanges.areIn(job)
         && job.data().augment() == null
         && job.model().tuning().kind() == TuningRules.Kind.HEAD_ONLY) {
       display.encodesOnce();

@@ -33,6 +33,7 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
   private final TimeLeft timeLeft = new TimeLeft(System::nanoTime);
   private final LongAdder steps = new LongAdder();
   private final LongAdder tasks = new LongAdder();
+  private final SolveProgress solve = new SolveProgress();
   private boolean onTest;
   private boolean resumed;
   private volatile boolean encodesOnce;
@@ -110,6 +111,11 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
   }
 
   @Override
+  public void solving(int sequence, boolean encodes, long records, long total) {
+    solve.advanced(sequence, encodes, records, total);
+  }
+
+  @Override
   public void taskOver() {
     tasks.increment();
   }
@@ -117,6 +123,7 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
   @Override
   public void round(RoundLine line) {
     lastRound = line.round();
+    solve.ended();
     if (steps.sum() == 0 && line.outcome().equals("committed")) {
       earlierSteps.add(Math.round(stepsOfSite * line.selected()));
     }
@@ -141,6 +148,10 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
               + ", "
               + count(tasks.sum(), "answer")
               + " of sites so far");
+    }
+    Optional<String> solving = solve.text();
+    if (solving.isPresent()) {
+      return Activity.working(solving.get());
     }
     long done = earlierSteps.sum() + steps.sum();
     if (done == 0) {

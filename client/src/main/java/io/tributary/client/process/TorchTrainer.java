@@ -350,6 +350,16 @@ public final class TorchTrainer implements LocalTrainer {
   }
 
   @Override
+  public boolean solvesHeads() {
+    return true;
+  }
+
+  @Override
+  public long[] headSums(EvaluationTask task, boolean census, TaskControl control) {
+    return own.headSums(task, census, control);
+  }
+
+  @Override
   public LocalEvaluation evaluate(EvaluationTask task, TaskControl control) {
     return takes(task.job())
         ? ModelTrainer.reported(task.job(), evaluated(task, control, true))

@@ -57,6 +57,22 @@ public interface LocalTrainer extends AutoCloseable {
    */
   LocalEvaluation evaluate(EvaluationTask task, TaskControl control);
 
+  /** Whether it has {@link #headSums}. If not, a job with this site trains its head by default. */
+  default boolean solvesHeads() {
+    return false;
+  }
+
+  /**
+   * Answers one exchange of a job with {@code local.head: solved}, for the task's weights.
+   *
+   * @param census whether it is the exchange that describes the vectors
+   * @return the words that docs/reference/protocol.md lists
+   */
+  default long[] headSums(EvaluationTask task, boolean census, TaskControl control) {
+    throw new TaskRefusedException(
+        "this site's trainer cannot solve a head: state local.head: trained");
+  }
+
   /**
    * Says whether this site's data could serve a job. A task of another job may run meanwhile.
    *

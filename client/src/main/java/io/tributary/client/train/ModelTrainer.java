@@ -9,6 +9,7 @@ import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.internal.data.Datasets;
 import io.tributary.client.train.internal.data.Split;
 import io.tributary.common.algorithm.LocalTraining;
+import io.tributary.common.analysis.SumsRefusedException;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
@@ -343,6 +344,29 @@ public final class ModelTrainer implements LocalTrainer {
           metrics);
     } catch (TrainingDivergedException e) {
       throw new TaskRefusedException("training diverged: " + e.getMessage(), e);
+    } catch (UserErrorException e) {
+      throw withoutFileName(job, e);
+    }
+  }
+
+  @Override
+  public boolean solvesHeads() {
+    return true;
+  }
+
+  @Override
+  public long[] headSums(EvaluationTask task, boolean census, TaskControl control) {
+    JobSpec job = task.job();
+    try {
+      ExampleSource examples = examples(job);
+      long total = (long) examples.trainingCount() + examples.heldOut().count();
+      return engine
+          .use(job)
+          .headSums(task.weights(), examples, census, done -> control.progress(done, total));
+    } catch (SumsRefusedException e) {
+      throw new TaskRefusedException(
+          "the model's vectors are too large to add: training diverged, lower local.learning-rate",
+          e);
     } catch (UserErrorException e) {
       throw withoutFileName(job, e);
     }

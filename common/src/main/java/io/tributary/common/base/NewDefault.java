@@ -22,6 +22,7 @@ public enum NewDefault {
   PASS_OVER_ALL_ROUNDS(Release.D3DFAFFE, Sites.NEWER),
   BEGIN_TOKEN(Release.D3DFAFFE, Sites.NEWER),
   FULL_WEIGHTS(Release.D3DFAFFE, Sites.ALL),
+  SOLVED_HEAD(Release.D3DFAFFE, Sites.NEWER),
   BEST_ROUND(Release.D3DFAFFE, Sites.ALL);
 
   /** The releases that read {@code model.from}, newest first. */

@@ -1,5 +1,6 @@
 package io.tributary.common.base;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.Momentum;
@@ -9,6 +10,7 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.model.TuningRules;
 import io.tributary.common.tags.Tag;
 import java.math.BigDecimal;
 import java.math.MathContext;
@@ -118,6 +120,35 @@ public final class TunedDefaults {
     return !job.path("model").hasNonNull("personal")
         && !job.path("local").hasNonNull("class-weights")
         && !job.at("/algorithm/name").asText().equals("ditto");
+  }
+
+  /** Whether a job's file states nothing that only a trained head would follow. */
+  static boolean leavesHeadOpen(ObjectNode stated, JobSpec job) {
+    JsonNode local = stated.path("local");
+    boolean onlyHead = job.model().tuning().kind() == TuningRules.Kind.HEAD_ONLY;
+    boolean statesTraining =
+        stated.hasNonNull("server")
+            || local.properties().stream().anyMatch(key -> !key.getKey().equals("class-weights"));
+    return !job.model().head().perToken()
+        && job.model().initialWeights() == null
+        && !local.hasNonNull("head")
+        && !local.hasNonNull("site-steps")
+        && !stated.at("/model/head").hasNonNull("prior")
+        && !(onlyHead && statesTraining);
+  }
+
+  /**
+   * Adapters under a solved head start close to their goal, so they take fewer and calmer steps.
+   */
+  static void fillUnderSolvedHead(ObjectNode job) {
+    if (job.at("/model/tuning/kind").asText().equals("lora")) {
+      ObjectNode local = job.withObjectProperty("local");
+      UnresolvedJob.fill(local, "batch-size", 16);
+      if (!local.hasNonNull("learning-rate")) {
+        local.put("learning-rate", 0.0006);
+        UnresolvedJob.fill(local, "final-learning-rate", 0.0002);
+      }
+    }
   }
 
   private static void fillPrior(

@@ -2,10 +2,13 @@ package io.tributary.common.base;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.config.ClosestName;
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.YamlTree;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
@@ -229,6 +232,24 @@ public final class UnresolvedJob {
    * @param sites how many there are; asked only if the job states neither cohort nor sites
    */
   public JobSpec resolved(TransformerConfig pretrained, List<String> answers, IntSupplier sites) {
+    JobSpec trained = resolved(pretrained, answers, sites, false);
+    boolean stated = keys.at("/local/head").asText().equals(LocalTraining.Head.SOLVED.toString());
+    if (!stated
+        && !(takes(NewDefault.SOLVED_HEAD)
+            && leavesStepsOpen()
+            && TunedDefaults.leavesHeadOpen(keys, trained))) {
+      return trained;
+    }
+    JobSpec solved = resolved(pretrained, answers, trained.round()::cohort, true);
+    solved = solved.withLocal(Kinds.with(solved.local(), "head", LocalTraining.Head.SOLVED));
+    if (stated && !Exchanges.areIn(solved)) {
+      throw refused(Exchanges.CANNOT_SOLVE);
+    }
+    return Exchanges.areIn(solved) ? solved : trained;
+  }
+
+  private JobSpec resolved(
+      TransformerConfig pretrained, List<String> answers, IntSupplier sites, boolean solvesHead) {
     ObjectNode job = keys.deepCopy();
     ObjectNode model = group(job, "model");
     model.remove(List.of("from", "revision", "chat-format", "head"));
@@ -277,6 +298,9 @@ public final class UnresolvedJob {
     }
     fillRound(group(job, "round"), job.path("privacy").path("masked").asBoolean(), sites);
     ObjectNode local = group(job, "local");
+    if (leavesStepsOpen() && solvesHead) {
+      TunedDefaults.fillUnderSolvedHead(job);
+    }
     if (leavesStepsOpen()) {
       TunedDefaults.fillIn(job, pretrained, answers, this::takes);
     }

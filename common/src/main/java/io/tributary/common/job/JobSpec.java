@@ -336,7 +336,8 @@ public record JobSpec(
     if (model.personal() != null) {
       model.requirePersonalIn(config.layout());
     }
-    new Combination(
+    Combination combination =
+        new Combination(
             algorithm == null ? new FedAvg() : algorithm.name(),
             model,
             local,
@@ -346,8 +347,12 @@ public record JobSpec(
             server,
             keep,
             privacy,
-            evaluate)
-        .requireFit();
+            evaluate);
+    combination.requireFit();
+    if (local.head() != null && (rounds == 0 || !combination.allowsSolvedHead(config, data))) {
+      // So a copy of a job that gets noise or bounds can never send exact sums.
+      local = Kinds.with(local, "head", null);
+    }
     if (algorithm != null && algorithm.name().needs(Need.PLAIN_MEAN)) {
       aggregation = aggregation.unbounded();
     }

@@ -7,6 +7,8 @@ import io.tributary.common.analysis.AnalysisPlan;
 import io.tributary.common.analysis.SumFormat;
 import io.tributary.common.analysis.methods.Analyses;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
 import java.util.List;
 import java.util.Map;
@@ -17,18 +19,28 @@ import java.util.Set;
  * format, and how many.
  */
 public record SummedValues(MaskFormat format, int count) {
-  /** Those of a round, from 1. */
-  public static SummedValues of(JobSpec job, int round) {
+  /** Those of a round or an exchange. */
+  public static SummedValues of(JobSpec job, Stage stage) {
+    if (stage.isExchange()) {
+      return new SummedValues(
+          Exchanges.format(job).masks(), Exchanges.values(job, stage.isCensus()));
+    }
     if (job.analysis() == null) {
       return new SummedValues(job.maskFormat(), job.updateLayout().trainableCount());
     }
     SumFormat words = new SumFormat(job.round().cohort());
-    return new SummedValues(words.masks(), words.values(Analyses.of(plan(job)).words(round)));
+    return new SummedValues(
+        words.masks(), words.values(Analyses.of(plan(job)).words(stage.round())));
   }
 
   /** Whether a job's uploads are such numbers. */
   public static boolean areSentIn(JobSpec job) {
     return job.masksUpdates() || job.analysis() != null;
+  }
+
+  /** The same for an upload whose length is that which its round asks for. */
+  public static boolean areSentIn(JobSpec job, long uploadBytes) {
+    return areSentIn(job) || (Exchanges.areIn(job) && uploadBytes != job.updateBytes());
   }
 
   /** The plan of a job with an analysis. */

@@ -1,5 +1,6 @@
 package io.tributary.coordinator.job;
 
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
 import io.tributary.coordinator.round.HeldOutLoss;
@@ -50,16 +51,22 @@ public final class BestRound {
       }
       boolean trained =
           record.round() > 0
+              || record.outcome().equals(Exchanges.SOLVED)
               || job.model().initialWeights() != null
               || (job.model().base() != null
                   && (job.model().textConfig().head().languageModel()
                       || job.model().base().classifier()));
       if (trained
           && record.heldOut().loss() != null
-          && (best == null || loss(record, best) < loss(best, record))) {
+          && (best == null || loss(record, best) < loss(best, record) || keepsSolvedHead(record))) {
         best = record;
       }
     }
+  }
+
+  /** A round that leaves the best model as it is has not fallen behind. */
+  private boolean keepsSolvedHead(RoundRecord record) {
+    return Exchanges.areAllOf(job) && record.modelDigest().equals(best.modelDigest());
   }
 
   private double loss(RoundRecord of, RoundRecord beside) {
@@ -113,7 +120,9 @@ public final class BestRound {
     boolean judged =
         !Scores.heads(job.objective()).isEmpty()
             || (scored != null && scored.heldOut().scores() != null && !job.countsRightTokens());
-    return noisy || !judged || whyEnough() != null ? Optional.empty() : convergence.warning();
+    return noisy || !judged || Exchanges.areIn(job) || whyEnough() != null
+        ? Optional.empty()
+        : convergence.warning();
   }
 
   /** What people should know of a completed job's loss; null if nothing. */

@@ -2,6 +2,7 @@ package io.tributary.coordinator.job;
 
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.base.TunedDefaults;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -27,6 +28,7 @@ public final class DataCoverage {
   private final Map<String, Long> sizes = new TreeMap<>();
   private final Map<String, BitSet> trainedIn = new TreeMap<>(); // rounds, from 0
   private final Set<String> seen = new HashSet<>();
+  private final Set<String> inHead = new HashSet<>();
   private int rounds;
 
   public DataCoverage(JobSpec job) {
@@ -45,6 +47,11 @@ public final class DataCoverage {
       record.heldOut().sites().forEach(site -> seen.add(site.site()));
     }
     record.sites().forEach(site -> seen.add(site.site()));
+    if (record.outcome().equals(Exchanges.SOLVED)) {
+      record.sites().stream()
+          .filter(site -> site.state().equals("folded"))
+          .forEach(site -> inHead.add(site.site()));
+    }
     if (!record.outcome().equals("committed")) {
       return;
     }
@@ -64,6 +71,20 @@ public final class DataCoverage {
 
   /** Says what a fine-tuning job will read, or any job that will leave examples unread. */
   public Optional<String> planned() {
+    if (Exchanges.areAllOf(job)) {
+      return Optional.of(
+          "The job makes one pass over all records to encode them, and solves the head on their vectors.");
+    }
+    return plannedTraining()
+        .map(
+            sentence ->
+                sentence
+                    + (Exchanges.areIn(job)
+                        ? " Before and after that, it encodes all records and solves the head."
+                        : ""));
+  }
+
+  private Optional<String> plannedTraining() {
     boolean finetunes = job.model().base() != null;
     if (!applies() || sizes.isEmpty()) {
       return applies() && finetunes ? Optional.of(rule()) : Optional.empty();
@@ -91,7 +112,7 @@ public final class DataCoverage {
                 read / total(),
                 total(),
                 sites(sizes.size()))
-            + (unread < 1
+            + (unread < 1 || Exchanges.areIn(job)
                 ? ""
                 : String.format(
                     Locale.ROOT,
@@ -123,7 +144,11 @@ public final class DataCoverage {
     if (!applies() || trainedIn.isEmpty()) {
       return lines;
     }
-    double unread = sizes.keySet().stream().mapToDouble(this::unread).sum();
+    double unread =
+        sizes.keySet().stream()
+            .filter(site -> !inHead.contains(site))
+            .mapToDouble(this::unread)
+            .sum();
     if (unread >= 1) {
       lines.add(
           String.format(
@@ -134,11 +159,10 @@ public final class DataCoverage {
               100 * unread / total(),
               advice()));
     }
-    if (seen.size() > sizes.size()) {
-      lines.add(
-          "All data of "
-              + sites(seen.size() - sizes.size())
-              + " that trained in no round stayed unread.");
+    long idle =
+        seen.stream().filter(site -> !sizes.containsKey(site) && !inHead.contains(site)).count();
+    if (idle > 0) {
+      lines.add("All data of " + sites(idle) + " that trained in no round stayed unread.");
     }
     long capped = sizes.values().stream().filter(size -> size >= job.update().maxWeight()).count();
     if (capped > 0 && job.model().base() != null) {
@@ -183,6 +207,9 @@ public final class DataCoverage {
   }
 
   private long perRound(long size) {
+    if (Exchanges.areAllOf(job)) {
+      return size;
+    }
     LocalTraining local = TunedDefaults.atSite(job, size);
     long batch = job.protectsRecords() ? Math.min(size, local.batchSize()) : local.batchSize();
     return local.steps() == null ? size * local.epochs() : local.steps() * batch;

@@ -1,5 +1,6 @@
 package io.tributary.coordinator.job;
 
+import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.masks.SummedValues;
@@ -60,12 +61,12 @@ record JobContext(
   }
 
   /** Length of what a site uploads. */
-  long uploadBytes(int round) {
-    return takesTickets
-        ? RemoteSum.TICKET_BYTES
-        : (spec().analysis() == null
-                ? spec().updateBytes()
-                : SummedValues.of(spec(), round).bytes())
-            + masks.map(known -> known.members().trailerBytes()).orElse(0);
+  long uploadBytes(Stage stage) {
+    if (takesTickets && !stage.isExchange()) {
+      return RemoteSum.TICKET_BYTES;
+    }
+    boolean sums = stage.isExchange() || spec().analysis() != null;
+    return (sums ? SummedValues.of(spec(), stage).bytes() : spec().updateBytes())
+        + masks.map(known -> known.members().trailerBytes()).orElse(0);
   }
 }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.tributary.common.algorithm.AggregationRefusedException;
 import io.tributary.common.algorithm.FoldInput;
+import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.MaskedRound;
 import io.tributary.common.masks.MaskedSum;
@@ -259,12 +260,12 @@ public final class JobMasks {
 
   /** The sum of a round that was opened. */
   public static MaskedSum sum(
-      Ledger ledger, JobRow job, int round, Digest base, List<FoldInput> uploads) {
+      Ledger ledger, JobRow job, int round, Stage stage, Digest base, List<FoldInput> uploads) {
     MaskedRound masks =
         members(ledger, job)
             .map(all -> new MaskedRound(job.runId(), round, base, job.jobDigest(), all))
             .orElse(null);
-    MaskedSum sum = SummedValues.of(job.spec(), round).sum(masks, uploads);
+    MaskedSum sum = SummedValues.of(job.spec(), stage).sum(masks, uploads);
     return masks == null
         ? sum
         : sum.with(

@@ -5,6 +5,8 @@ import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.job.internal.ShownState;
@@ -58,6 +60,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Plays a whole job, phase after phase, and goes on with one that an earlier process began:
@@ -115,7 +118,8 @@ public final class JobRunner {
   // ---- what people are told ----
   private ShownState state = ShownState.STARTING;
   private String reason;
-  private int round;
+  private int round; // of the ledger
+
   private Optional<ModelReference> head = Optional.empty();
 
   /** The entry of the head, sent to every site and read once for all: it never changes. */
@@ -288,7 +292,8 @@ public final class JobRunner {
     if (roundDriver().isPresent()) {
       return roundDriver().get().need();
     }
-    if (round > 0 && (round >= context.spec().rounds() || history.best().whyEnough() != null)) {
+    if (round > 0
+        && (jobRound() >= context.spec().rounds() || history.best().whyEnough() != null)) {
       return SiteNeed.NONE;
     }
     Set<SiteName> members =
@@ -552,7 +557,7 @@ public final class JobRunner {
     if (isHalted()) {
       return;
     }
-    LOG.info("job={} goes on after round {}", context.runId(), model.round());
+    LOG.info("job={} goes on after round {}", context.runId(), jobRound());
     List<UploadRow> committed =
         context.ledger().uploads(context.runId(), model.round() + 1).stream()
             .filter(upload -> upload.state() == UploadRow.State.COMMITTED)
@@ -569,20 +574,19 @@ public final class JobRunner {
       evaluateInitial(model);
       return;
     }
-    AttemptRow row = context.ledger().attempt(context.runId(), round).orElse(null);
-    if (row == null || history.has(round, row.attempt())) { // round 0 has no attempt
+    RoundResult result = round > 0 && model.isResult() ? RoundResult.of(context, model) : null;
+    if (result == null || history.has(result.round(), result.attempt().attempt())) {
       reopenRound(model);
       return;
     }
-    RoundEffect.RecordAttempt committed = ended(round, row, Optional.of(model.digest()));
     // The round's sites are on their way back.
-    judge(model, row.baseDigest(), committed, context.spec().round().cohort());
+    judge(model, result, context.spec().round().cohort());
   }
 
-  private RoundEffect.RecordAttempt ended(int ofRound, AttemptRow row, Optional<String> digest) {
+  private RoundEffect.RecordAttempt aborted(int ofRound, AttemptRow row) {
     List<UploadRow> uploads = context.ledger().uploads(context.runId(), ofRound);
     return new RoundEffect.RecordAttempt(
-        row.attempt(), digest, row.reason(), AttemptRows.ended(row, uploads));
+        row.attempt(), Optional.empty(), row.reason(), AttemptRows.ended(row, uploads));
   }
 
   /** Goes on with the round after the head, if anything of it stands in the ledger. */
@@ -597,10 +601,10 @@ public final class JobRunner {
     round = next;
     boolean failed = row.phase() == AttemptRow.Phase.FAILED;
     if (failed || row.phase() == AttemptRow.Phase.ABORTED) {
-      history.aborted(next, row.baseDigest(), ended(next, row, Optional.empty()));
+      history.aborted(base, aborted(next, row));
     }
     if (failed) {
-      end(JobState.FAILED, "round " + next + " failed: " + row.reason());
+      end(JobState.FAILED, failure(row.reason()));
       return;
     }
     List<UploadRow> uploads = context.ledger().uploads(context.runId(), next);
@@ -806,11 +810,14 @@ public final class JobRunner {
     } else if (base.analysis().filter(AnalysisState.Header::ended).isPresent()) {
       String failure = base.analysis().orElseThrow().failure();
       end(failure == null ? JobState.COMPLETED : JobState.FAILED, failure);
-    } else if (base.round() >= context.spec().rounds() || history.best().whyEnough() != null) {
+    } else if (base.next().round() > context.spec().rounds()
+        || history.best().whyEnough() != null) {
       finish(base);
     } else {
       round = base.round() + 1;
-      history.start();
+      if (base.round() == 0 || base.isResult()) {
+        history.start();
+      }
       train(base, Optional.empty());
     }
   }
@@ -855,7 +862,14 @@ public final class JobRunner {
                     .attempt(context.runId(), round - 1)
                     .map(AttemptRows::late)
                     .orElse(Set.of())
-                : Set.of());
+                : Set.of(),
+            /* asksLostSitesAgain= */ false);
+    if (base.next().isExchange()) {
+      chosen = ExchangeSites.required(context.ledger(), context.job(), round, base.next());
+      int asked = recovered.map(known -> known.tasks().size()).orElse(0);
+      int expected = Math.max(Math.max(asked, connected.size()), history.sitesLately());
+      plan = ExchangeSites.plan(plan, context.spec(), base.next(), chosen, expected);
+    }
 
     open(
         new RoundDriver(
@@ -894,8 +908,28 @@ public final class JobRunner {
     if (stopped.isPresent()) {
       end(JobState.STOPPED, stopped.get().reason());
     } else {
-      end(JobState.FAILED, "round " + round + " failed: " + why);
+      end(JobState.FAILED, failure(why));
     }
+  }
+
+  private String failure(String why) {
+    return (stageInWork().filter(Stage::isExchange).isPresent()
+            ? "solving the head"
+            : "round " + jobRound())
+        + " failed: "
+        + why;
+  }
+
+  private Optional<Stage> stageInWork() {
+    return head.filter(base -> base.round() < round).map(ModelReference::next);
+  }
+
+  /** The round in work or the last one, as people count: without the exchanges of a solved head. */
+  private int jobRound() {
+    return stageInWork()
+        .map(Stage::round)
+        .or(() -> head.map(model -> model.next().roundsDone()))
+        .orElse(0);
   }
 
   private void roundPublished(RoundEffect.RecordAttempt committed, ModelReference model) {
@@ -904,43 +938,51 @@ public final class JobRunner {
     context.uploads().roundEnded(round);
     published(model);
     bounded.roundPublished(newestEntry.map(sent -> sent.getLogEntries().getEntries(0)));
+    if (!model.isResult()) {
+      nextRound();
+      return;
+    }
+    model
+        .solve()
+        .ifPresent(
+            solve ->
+                LOG.atLevel(solve.isAmiss() ? Level.WARN : Level.INFO)
+                    .log("job={} {}", context.runId(), solve.sentence()));
+    RoundResult result =
+        model.solve().isPresent()
+            ? RoundResult.of(context, model)
+            : new RoundResult(jobRound(), round, baseDigest, committed);
     if (halt.isEmpty()) { // whoever is there has just taken part
-      judge(model, baseDigest, committed, 1);
+      judge(model, result, 1);
     } else if (halt.get().isPause()) { // it came meanwhile; the model is evaluated later
       haltWhenIdle();
     } else {
       String why = "not evaluated: " + halt.get().reason();
-      evaluated(
-          baseDigest,
-          committed,
-          history.heldOut(new EvaluationState.Finished(why, SiteTasks.EMPTY)));
+      evaluated(result, history.heldOut(new EvaluationState.Finished(why, SiteTasks.EMPTY)));
     }
   }
 
   /** Judges a round's model as the job says: not at all, on the test data, or at the sites. */
-  private void judge(
-      ModelReference model,
-      String baseDigest,
-      RoundEffect.RecordAttempt committed,
-      int wantedSites) {
+  private void judge(ModelReference model, RoundResult result, int wantedSites) {
     if (context.spec().analysis() != null) {
-      evaluated(baseDigest, committed, FrozenSites.withoutLoss(List.of()));
-    } else if (!context.spec().evaluates(round)) {
-      evaluated(baseDigest, committed, null);
+      evaluated(result, FrozenSites.withoutLoss(List.of()));
+    } else if (!context.spec().evaluates(result.round())) {
+      evaluated(result, null);
     } else if (context.spec().evaluatesOnTest()) {
-      evaluated(baseDigest, committed, test.judge(model));
+      evaluated(result, test.judge(model));
     } else {
       evaluate(
           evaluationPlan(
-              wantedSites, context.spec().round().rejoinGraceMillis(), Optional.of(committed)),
+              wantedSites,
+              context.spec().round().rejoinGraceMillis(),
+              Optional.of(result.attempt())),
           model,
-          evaluation -> evaluated(baseDigest, committed, history.heldOut(evaluation)));
+          evaluation -> evaluated(result, history.heldOut(evaluation)));
     }
   }
 
-  private void evaluated(
-      String baseDigest, RoundEffect.RecordAttempt committed, RoundRecord.HeldOut heldOut) {
-    history.committed(round, baseDigest, committed, heldOut);
+  private void evaluated(RoundResult result, RoundRecord.HeldOut heldOut) {
+    history.committed(result, heldOut);
     nextRound();
   }
 
@@ -952,7 +994,8 @@ public final class JobRunner {
    */
   private void finish(ModelReference newest) {
     RoundRecord kept = history.best().kept(true).orElseThrow();
-    String why = newest.round() < context.spec().rounds() ? history.best().whyEnough() : null;
+    int last = newest.next().roundsDone();
+    String why = last < context.spec().rounds() ? history.best().whyEnough() : null;
     if (context.spec().rounds() == 0 && kept.heldOut().loss() == null) {
       end(
           JobState.FAILED,
@@ -961,7 +1004,7 @@ public final class JobRunner {
               .findFirst()
               .map(site -> "too few sites gave statistics; " + site.site() + ": " + site.reason())
               .orElse(kept.heldOut().whyNoLoss()));
-    } else if (kept.round() == newest.round()) {
+    } else if (kept.round() == last && kept.modelDigest().equals(newest.digest())) {
       end(JobState.COMPLETED, why);
     } else {
       RoundRules rules = context.spec().round();
@@ -991,7 +1034,7 @@ public final class JobRunner {
                   end(
                       JobState.FAILED,
                       "its best model, of round %s, is missing or damaged; that of round %s is kept. `tributary job clone` trains again"
-                          .formatted(kept.round(), newest.round()));
+                          .formatted(kept.round(), last));
                 } else {
                   cannotGoOn(failure);
                 }
@@ -1044,7 +1087,9 @@ public final class JobRunner {
     try {
       context
           .gateway()
-          .broadcast(LedgerAnswers.jobEnded(context.job().in(outcome, told), history.best()));
+          .broadcast(
+              LedgerAnswers.jobEnded(
+                  context.ledger(), context.job().in(outcome, told), history.best()));
     } finally { // a caller waits for the end, whatever became of the message
       leave(outcome.shown(), why);
     }
@@ -1074,12 +1119,16 @@ public final class JobRunner {
             .or(() -> context.ledger().head(context.runId()));
     boolean completed = state == ShownState.COMPLETED;
     Optional<RoundRecord> kept = history.best().kept(completed);
-    Optional<RoundRecord.HeldOut> heldOut = kept.map(RoundRecord::heldOut);
+    Optional<RoundRecord.HeldOut> heldOut =
+        kept.filter(record -> completed || JobRounds.describes(record, context.job(), published))
+            .map(RoundRecord::heldOut);
     return new JobSummary(
         context.job().name(),
         state.toString(),
         reason == null ? heldOut.map(RoundRecord.HeldOut::whyNoLoss).orElse(null) : reason,
-        published.map(ModelRow::round).orElse(0),
+        Exchanges.areIn(context.spec())
+            ? JobRounds.done(context.ledger(), context.job())
+            : published.map(ModelRow::round).orElse(0),
         history.initialLoss(),
         heldOut.map(RoundRecord.HeldOut::loss).orElse(null),
         kept.filter(any -> completed)
@@ -1109,7 +1158,7 @@ public final class JobRunner {
                 .map(opening -> opening.obstacles(true))
                 .or(this::absence)
                 .orElse(reason),
-        round,
+        jobRound(),
         context.spec().rounds(),
         open.map(phase -> phase.state().attempt()).orElse(null),
         open.map(phase -> phase.state().label()).orElse(null),
@@ -1127,7 +1176,11 @@ public final class JobRunner {
         context.gateway().bytesDown(),
         seconds(),
         recentPeakBytes(),
-        context.spec().analysis() == null ? null : true);
+        context.spec().analysis() == null ? null : true,
+        stageInWork()
+            .filter(stage -> stage.isExchange() && !done.isDone())
+            .map(Stage::exchange)
+            .orElse(null));
   }
 
   /** A live page asks every second, and to read it is nearly half the cost of a status. */

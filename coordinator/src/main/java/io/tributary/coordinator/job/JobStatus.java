@@ -30,6 +30,7 @@ import java.util.Optional;
  * @param peakResidentBytes of the process, some seconds old at most; absent where the system does
  *     not tell
  * @param roundsAtMost true if {@code rounds} is only an upper bound, as of an analysis; else absent
+ * @param headExchange while the head is being solved, the exchange in work, from 1; else absent
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record JobStatus(
@@ -48,7 +49,8 @@ public record JobStatus(
     long bytesDown,
     double seconds,
     Long peakResidentBytes,
-    Boolean roundsAtMost) {
+    Boolean roundsAtMost,
+    Integer headExchange) {
 
   /** Most records kept in memory; {@code rounds.jsonl} has all. */
   public static final int MAX_HISTORY = 256;
@@ -101,6 +103,44 @@ public record JobStatus(
               .orElse(null),
           task.map(SiteTask::rejoins).orElse(0));
     }
+  }
+
+  /** Of a job that is not solving its head. */
+  public JobStatus(
+      String job,
+      String state,
+      String reason,
+      int round,
+      int rounds,
+      Integer attempt,
+      String phase,
+      Waiting waiting,
+      String modelDigest,
+      List<Site> sites,
+      List<RoundRecord> history,
+      long bytesUp,
+      long bytesDown,
+      double seconds,
+      Long peakResidentBytes,
+      Boolean roundsAtMost) {
+    this(
+        job,
+        state,
+        reason,
+        round,
+        rounds,
+        attempt,
+        phase,
+        waiting,
+        modelDigest,
+        sites,
+        history,
+        bytesUp,
+        bytesDown,
+        seconds,
+        peakResidentBytes,
+        roundsAtMost,
+        null);
   }
 
   /** Of a job whose number of rounds is known. */

@@ -8,7 +8,6 @@ import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.Farewell;
-import io.tributary.common.wire.v1.FinishedModel;
 import io.tributary.common.wire.v1.LogEntries;
 import io.tributary.common.wire.v1.OutcomeCode;
 import io.tributary.common.wire.v1.SignedStatement;
@@ -123,7 +122,7 @@ public final class LedgerAnswers {
   }
 
   /** What sites are told when a job has ended. */
-  public static Envelope jobEnded(JobRow job, BestRound best) {
+  public static Envelope jobEnded(Ledger ledger, JobRow job, BestRound best) {
     Farewell.Builder farewell =
         Farewell.newBuilder()
             .setRunId(job.runId())
@@ -133,11 +132,7 @@ public final class LedgerAnswers {
         .filter(any -> farewell.getCompleted())
         .ifPresent(
             kept ->
-                farewell.setModel(
-                    FinishedModel.newBuilder()
-                        .setRunId(job.runId())
-                        .setRound(kept.round())
-                        .setJobJson(job.jobJson())));
+                farewell.setModel(JobRounds.finished(ledger, job, kept).setJobJson(job.jobJson())));
     return Envelope.newBuilder().setFarewell(farewell).build();
   }
 }

@@ -438,13 +438,14 @@ final class RoundDriver extends Phase {
       if (attempt.modelDigest().isPresent()) {
         committed = attempt; // recorded after its evaluation
       } else {
-        LOG.warn(
-            "job={} round={} attempt={} aborted: {}",
-            context.runId(),
-            plan.round(),
-            attempt.attempt(),
-            attempt.reason());
-        history.aborted(plan.round(), model.digest(), attempt);
+        LOG.atLevel(model.next().isExchange() ? Level.INFO : Level.WARN)
+            .log(
+                "job={} round={} attempt={} aborted: {}",
+                context.runId(),
+                plan.round(),
+                attempt.attempt(),
+                attempt.reason());
+        history.aborted(model, attempt);
         if (pausing == null && !machine.hasLostSite(attempt.attempt(), attempt.tasks())) {
           pausing =
               history.frozen().pauseAfter(plan.round(), ++abortedAttempts, attempt).orElse(null);
@@ -590,10 +591,14 @@ final class RoundDriver extends Phase {
 
   private void open(List<RoundEffect.Contribution> updates) {
     context.activity().stopAll(context.now());
+    if (ExchangeSites.lacksOne(ledger, context.job(), plan.round(), model.next(), updates.size())) {
+      whenVerified(() -> handle(new RoundEvent.Opened(context.now())));
+      return;
+    }
     JobMasks masks = context.masks().orElseThrow();
     MaskedRound round = masks.after(model);
     int attempt = state.attempt();
-    MaskedSum sum = SummedValues.of(context.spec(), plan.round()).sum(round, inputs(updates));
+    MaskedSum sum = SummedValues.of(context.spec(), model.next()).sum(round, inputs(updates));
     pending.whenDone(
         CompletableFuture.supplyAsync(
             () -> {
@@ -668,7 +673,7 @@ final class RoundDriver extends Phase {
             model.digest());
     Optional<String> violation =
         facts
-            .violation(context.spec(), context.uploadBytes(plan.round()))
+            .violation(context.spec(), context.uploadBytes(model.next()))
             .or(
                 () ->
                     context

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.Statistics;
@@ -105,22 +106,35 @@ final class RoundHistory {
     RoundEffect.RecordAttempt attempt =
         new RoundEffect.RecordAttempt(
             INITIAL_ATTEMPT, Optional.of(modelDigest), heldOut.reason(), SiteTasks.EMPTY);
-    append(0, "initial", modelDigest, attempt, heldOut);
+    append(0, 0, "initial", modelDigest, attempt, heldOut);
   }
 
   /** An attempt was aborted; the next one is measured from here. */
-  void aborted(int round, String baseDigest, RoundEffect.RecordAttempt attempt) {
-    append(round, "aborted", baseDigest, attempt, null);
-    start();
+  void aborted(ModelReference base, RoundEffect.RecordAttempt attempt) {
+    if (!base.next().isExchange()) { // of a solve, only the end is recorded
+      append(base.next().round(), base.round() + 1, "aborted", base.digest(), attempt, null);
+      start();
+    }
   }
 
   /** A round was committed and its model evaluated; null if the job leaves that out. */
-  void committed(
-      int round,
-      String baseDigest,
-      RoundEffect.RecordAttempt attempt,
-      RoundRecord.HeldOut heldOut) {
-    append(round, "committed", baseDigest, attempt, heldOut);
+  void committed(RoundResult result, RoundRecord.HeldOut heldOut) {
+    append(
+        result.round(),
+        result.sequence(),
+        result.round() == 0 ? Exchanges.SOLVED : "committed",
+        result.baseDigest(),
+        result.attempt(),
+        heldOut);
+  }
+
+  /** Returns how many sites have answered the last evaluation. */
+  int sitesLately() {
+    return best.kept(false)
+        .map(
+            last ->
+                (int) last.heldOut().sites().stream().filter(site -> site.loss() != null).count())
+        .orElse(0);
   }
 
   List<RoundRecord> recent() {
@@ -154,6 +168,7 @@ final class RoundHistory {
 
   private void append(
       int round,
+      int sequence,
       String outcome,
       String baseDigest,
       RoundEffect.RecordAttempt attempt,
@@ -161,7 +176,7 @@ final class RoundHistory {
     if (has(round, attempt.attempt())) {
       return;
     }
-    List<RoundRecord.Site> sites = sites(round, attempt.tasks());
+    List<RoundRecord.Site> sites = sites(sequence, attempt.tasks());
     long now = context.now();
     long wallMillis = now - startedMillis;
     long busyMillis = context.activity().busyMillis(now) - busyAtStart;
@@ -202,7 +217,7 @@ final class RoundHistory {
     best.add(record);
     frozen.add(record);
     best.kept(true).ifPresent(kept -> context.models().retain(kept.modelDigest()));
-    if (record.heldOut() != null && record.round() == 0) {
+    if (record.outcome().equals("initial")) {
       initialLoss = record.heldOut().loss();
     }
     if (record.outcome().equals("committed")) {

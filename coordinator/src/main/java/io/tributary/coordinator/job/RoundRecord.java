@@ -22,7 +22,8 @@ import java.util.stream.Collectors;
  * @param job its name
  * @param round from 1; 0 is the evaluation of the initial weights
  * @param attempt from 1
- * @param outcome {@code initial}, {@code committed} or {@code aborted}
+ * @param outcome {@code initial}, {@code committed} or {@code aborted}; {@code solved} for the head
+ *     that is solved before round 1
  * @param reason why it closed or was aborted
  * @param startedAt ISO-8601 instant
  * @param selected sites that were asked, and those whose update was retained

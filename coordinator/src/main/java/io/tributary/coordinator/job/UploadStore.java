@@ -45,7 +45,8 @@ public interface UploadStore {
      * @return why it is refused, or nothing
      */
     Optional<String> violation(JobSpec job, long uploadBytes) {
-      int valueBytes = SummedValues.areSentIn(job) ? 1 : job.update().encoding().unitBytes();
+      int valueBytes =
+          SummedValues.areSentIn(job, uploadBytes) ? 1 : job.update().encoding().unitBytes();
       long maxWeight = job.update().maxWeight();
       List<String> declaredMetrics = job.trainingMetrics();
       if (manifest.totalBytes() != uploadBytes) {

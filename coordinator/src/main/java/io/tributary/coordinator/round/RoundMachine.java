@@ -76,6 +76,9 @@ public final class RoundMachine {
   /** Ends a round that makes site after site crash. */
   private static final int MAX_ATTEMPTS_WITH_LOST_SITES = 100;
 
+  /** Ends the repeats for a site that is lost again and again while the quorum is there. */
+  private static final int MAX_ATTEMPTS_WITH_QUORUM = 20;
+
   private final RoundPlan plan;
   private final boolean outlastsLostSites;
 
@@ -412,6 +415,12 @@ public final class RoundMachine {
       String reason = closing + " of a quorum of " + plan.quorum();
       Roster counted = excuses(roster.attempt(), tasks) ? next.excusing() : next;
       return abort(counted, now, reason, isLast(roster, tasks), tasks, effects);
+    }
+    if (plan.asksLostSitesAgain()
+        && durable < plan.cohort()
+        && roster.attempt() < MAX_ATTEMPTS_WITH_QUORUM
+        && tasks.values().stream().anyMatch(task -> task.state() instanceof SiteState.Dropped)) {
+      return abort(next.excusing(), now, closing, false, tasks, effects);
     }
     return close(next, now, closing, tasks, effects);
   }

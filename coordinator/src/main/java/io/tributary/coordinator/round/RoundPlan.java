@@ -25,6 +25,7 @@ import java.util.SortedSet;
  *     when the quorum is there without them
  * @param masks of a masked round
  * @param stillAtWork sites whose late work goes on: selected first
+ * @param asksLostSitesAgain whether an attempt that has lost a site is repeated despite its quorum
  */
 public record RoundPlan(
     int round,
@@ -41,7 +42,8 @@ public record RoundPlan(
     int maxAttempts,
     Set<SiteName> unresponsive,
     Optional<Masks> masks,
-    Set<SiteName> stillAtWork) {
+    Set<SiteName> stillAtWork,
+    boolean asksLostSitesAgain) {
 
   /**
    * A round starts with {@code threshold} of the members that have their keys, and waits so long

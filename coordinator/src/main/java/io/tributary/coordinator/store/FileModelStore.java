@@ -9,8 +9,12 @@ import io.tributary.common.algorithm.FoldInput;
 import io.tributary.common.algorithm.ModelAggregator;
 import io.tributary.common.algorithm.ServerStep;
 import io.tributary.common.analysis.methods.AnalysisState;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.exchange.HeadState;
+import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.MaskedSum;
 import io.tributary.common.model.ModelDescription;
@@ -100,7 +104,8 @@ public final class FileModelStore implements ModelStore {
 
   private volatile FoldHook hook = (base, updates, step, own) -> own.write(Optional.empty(), step);
   private FoldCounts counts; // of what was folded last; owned by the lane
-  private long analysisChecksum; // likewise
+  private long modelChecksum; // likewise
+  private long stateChecksum; // likewise
 
   /**
    * Makes a store.
@@ -132,7 +137,7 @@ public final class FileModelStore implements ModelStore {
     this.aggregator = aggregator;
     this.format = spec.fixedPoint();
     this.fold = new ModelAggregator(layout, format, aggregator, spec.update().encoding());
-    this.stateValues = spec.serverStateValues();
+    this.stateValues = HeadState.values(spec);
     this.crash = crash;
     this.keepAll = keepAll;
   }
@@ -151,7 +156,7 @@ public final class FileModelStore implements ModelStore {
               new ModelRow(0, digest, Optional.empty()),
               firstEntry(Digest.fromHex(digest)));
           crash.reached(CrashMoment.INITIAL_MODEL_PUBLISHED);
-          describeHead(0, digest);
+          describeHead(initial);
           return initial;
         });
   }
@@ -191,11 +196,14 @@ public final class FileModelStore implements ModelStore {
     return lane.submit(
         () -> {
           requireSound(head);
+          ModelReference model = reference(head.round(), head.digest(), head.optimizerState());
           if (!models.describes(head.digest())
-              || !models.description().equals(description(head.round(), head.digest()))) {
-            describeHead(head.round(), head.digest());
+              || !models
+                  .description()
+                  .equals(description(model.next().roundsDone(), head.digest()))) {
+            describeHead(model);
           }
-          return reference(head.round(), head.digest(), head.optimizerState());
+          return model;
         });
   }
 
@@ -220,7 +228,8 @@ public final class FileModelStore implements ModelStore {
         () -> {
           requireSound(new ModelRow(round, digest, Optional.empty()));
           models.describe(description(round, digest));
-          return reference(round, digest, Optional.empty());
+          return Kinds.with(
+              reference(round, digest, Optional.empty()), "next", Stage.training(round + 1));
         });
   }
 
@@ -255,8 +264,13 @@ public final class FileModelStore implements ModelStore {
             if (spec.analysis() != null) {
               MaskedSum sum =
                   JobMasks.sum(
-                      ledger, job, base.round() + 1, Digest.fromHex(base.digest()), updates);
-              analysisChecksum =
+                      ledger,
+                      job,
+                      base.round() + 1,
+                      base.next(),
+                      Digest.fromHex(base.digest()),
+                      updates);
+              modelChecksum =
                   AnalysisStep.write(
                       ledger,
                       job,
@@ -265,6 +279,13 @@ public final class FileModelStore implements ModelStore {
                       sum,
                       models.unsealedFile(NEXT));
               counts = sum.counts();
+            } else if (base.next().isExchange()) {
+              HeadStep.Written written =
+                  new HeadStep(ledger, job, base.round() + 1, HeadState.read(spec, stateOf(base)))
+                      .write(base.weights(), Digest.fromHex(base.digest()), updates, models, NEXT);
+              modelChecksum = written.model();
+              stateChecksum = written.state();
+              counts = written.counts();
             } else {
               counts =
                   hook.around(
@@ -272,6 +293,11 @@ public final class FileModelStore implements ModelStore {
                       updates,
                       step(base),
                       (sum, step) -> write(base, updates, sum, step));
+              modelChecksum = fold.modelChecksum();
+              stateChecksum =
+                  Exchanges.areIn(spec)
+                      ? HeadState.read(spec, stateOf(base)).write(models.unsealedStateFile(NEXT))
+                      : fold.stateChecksum();
             }
             crash.reached(CrashMoment.UPDATES_FOLDED);
           } finally {
@@ -295,7 +321,8 @@ public final class FileModelStore implements ModelStore {
       sum = remote.of(base, updates);
     } else if (spec.masksUpdates()) {
       MaskedSum masked =
-          JobMasks.sum(ledger, job, base.round() + 1, Digest.fromHex(base.digest()), updates);
+          JobMasks.sum(
+              ledger, job, base.round() + 1, base.next(), Digest.fromHex(base.digest()), updates);
       sum = new RemoteSum.Sum(masked, masked.counts());
     } else {
       FixedPoint fitted = RoundFormat.of(spec, updates.stream().mapToLong(FoldInput::weight));
@@ -310,15 +337,20 @@ public final class FileModelStore implements ModelStore {
   }
 
   /** From the state that the ledger names, so that a round folded again gives the same bits. */
+  private Optional<Path> stateOf(ModelReference base) {
+    return ledger
+        .head(job.runId())
+        .filter(head -> head.round() == base.round())
+        .orElseThrow(() -> new IllegalStateException(base.digest() + " is not the head"))
+        .optimizerState()
+        .map(models::stateFile);
+  }
+
   private ServerStep step(ModelReference base) {
-    Optional<Path> before =
-        ledger
-            .head(job.runId())
-            .filter(head -> head.round() == base.round())
-            .orElseThrow(() -> new IllegalStateException(base.digest() + " is not the head"))
-            .optimizerState()
-            .map(models::stateFile);
-    return spec.serverStep(base.round() + 1, before, models.unsealedStateFile(NEXT));
+    return spec.serverStep(
+        base.next().round(),
+        stateOf(base).filter(any -> !Exchanges.areIn(spec)),
+        models.unsealedStateFile(NEXT));
   }
 
   @Override
@@ -332,13 +364,12 @@ public final class FileModelStore implements ModelStore {
                       models.seal(
                           models.unsealedStateFile(NEXT),
                           stateValues,
-                          OptionalLong.of(fold.stateChecksum())));
+                          OptionalLong.of(stateChecksum)));
           String digest =
               models.seal(
                   models.unsealedFile(NEXT),
                   layout.parameterCount(),
-                  OptionalLong.of(
-                      spec.analysis() == null ? fold.modelChecksum() : analysisChecksum));
+                  OptionalLong.of(modelChecksum));
           crash.reached(CrashMoment.MODEL_SEALED);
           ModelReference next = reference(draft.round(), digest, state);
           ledger.publish(
@@ -347,7 +378,7 @@ public final class FileModelStore implements ModelStore {
               new ModelRow(draft.round(), digest, state),
               nextEntry(draft, counts, Digest.fromHex(digest), state.map(Digest::fromHex)));
           crash.reached(CrashMoment.ROUND_PUBLISHED);
-          describeHead(draft.round(), digest);
+          describeHead(next);
           crash.reached(CrashMoment.HEAD_DESCRIBED);
           return next;
         });
@@ -358,6 +389,10 @@ public final class FileModelStore implements ModelStore {
       throws IOException {
     Path weights = models.weightsFile(digest);
     Path offered = state.filter(any -> sendsState()).map(models::stateFile).orElse(weights);
+    Optional<HeadState> solving =
+        Exchanges.areIn(spec)
+            ? Optional.of(HeadState.read(spec, state.map(models::stateFile)))
+            : Optional.empty();
     return new ModelReference(
         round,
         digest,
@@ -366,7 +401,9 @@ public final class FileModelStore implements ModelStore {
         offered,
         spec.analysis() == null || round == 0
             ? Optional.empty()
-            : Optional.of(AnalysisState.read(weights).header()));
+            : Optional.of(AnalysisState.read(weights).header()),
+        solving.map(known -> known.after(round)).orElse(Stage.training(round + 1)),
+        solving.flatMap(known -> known.endedBy(round)));
   }
 
   private boolean sendsState() {
@@ -374,9 +411,10 @@ public final class FileModelStore implements ModelStore {
   }
 
   /** Follows the ledger; a full disk here does not undo a publication. */
-  private void describeHead(int round, String digest) {
+  private void describeHead(ModelReference head) {
+    int round = head.round();
     try {
-      models.describe(description(round, digest));
+      models.describe(description(head.next().roundsDone(), head.digest()));
       List<ModelRow> published = ledger.models(job.runId(), keepAll ? 0 : round + 1 - KEPT_MODELS);
       Set<String> kept = new HashSet<>(Set.of(retained));
       published.forEach(model -> kept.add(model.digest()));

@@ -12,6 +12,9 @@ import io.tributary.common.algorithm.UpdateSource;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.exchange.HeadState;
+import io.tributary.common.exchange.Stage;
 import io.tributary.common.masks.MaskedSum;
 import io.tributary.common.masks.SummedValues;
 import io.tributary.common.model.ModelDirectory;
@@ -124,7 +127,7 @@ public final class LogReplay {
     this.encryption = encryption;
     this.scratch = new ModelDirectory(scratch);
     this.layout = job.spec().updateLayout();
-    this.stateValues = job.spec().serverStateValues();
+    this.stateValues = HeadState.values(job.spec());
     this.current = foldIn(job.spec().fixedPoint());
     this.released =
         new ModelAggregator(
@@ -222,17 +225,29 @@ public final class LogReplay {
     String expected = entry.resultDigest().hex();
     Optional<String> counted = Optional.empty();
     try {
+      HeadState solving =
+          Exchanges.areIn(job.spec()) && entry.sequence() > 0
+              ? HeadState.read(job.spec(), stateBefore(entry))
+              : null;
+      Stage stage =
+          solving == null ? Stage.training(entry.sequence()) : solving.after(entry.sequence() - 1);
+      if (!entry.opened().equals(JobMasks.opened(ledger, job, entry.sequence()))) {
+        throw new NotReplayable("the ledger's committee or opened key is not the log's");
+      }
       if (entry.sequence() == 0) {
         ImportedModels.besideJob(directory.modelDirectory())
             .writeFirst(job.spec(), scratch.unsealedFile(NEXT));
+      } else if (stage.isExchange()) {
+        HeadStep step = new HeadStep(ledger, job, entry.sequence(), solving);
+        counted =
+            countedOtherwise(
+                entry,
+                step.write(base(entry), entry.baseDigest(), inputs(entry), scratch, NEXT).counts());
       } else if (SummedValues.areSentIn(job.spec())) {
-        if (!entry.opened().equals(JobMasks.opened(ledger, job, entry.sequence()))) {
-          throw new NotReplayable("the ledger's committee or opened key is not the log's");
-        }
         MaskedSum sum =
-            JobMasks.sum(ledger, job, entry.sequence(), entry.baseDigest(), inputs(entry));
+            JobMasks.sum(ledger, job, entry.sequence(), stage, entry.baseDigest(), inputs(entry));
         if (job.spec().analysis() == null) {
-          fold.apply(base(entry), sum, scratch.unsealedFile(NEXT), step(entry));
+          fold.apply(base(entry), sum, scratch.unsealedFile(NEXT), step(entry, stage));
         } else {
           long unusedChecksum =
               AnalysisStep.write(
@@ -241,8 +256,12 @@ public final class LogReplay {
         counted = countedOtherwise(entry, sum.counts());
       } else {
         List<FoldInput> inputs = inputs(entry);
-        FoldCounts counts = fold.fold(base(entry), inputs, scratch.unsealedFile(NEXT), step(entry));
+        FoldCounts counts =
+            fold.fold(base(entry), inputs, scratch.unsealedFile(NEXT), step(entry, stage));
         counted = countedOtherwise(entry, counts);
+      }
+      if (solving != null && !stage.isExchange()) {
+        long unusedChecksum = solving.write(scratch.unsealedStateFile(NEXT));
       }
       String actual = scratch.seal(scratch.unsealedFile(NEXT), layout.parameterCount());
       String state = sealedState(entry.sequence());
@@ -295,16 +314,22 @@ public final class LogReplay {
     }
   }
 
-  private ServerStep step(LogEntry entry) throws NotReplayable {
-    Path after = scratch.unsealedStateFile(NEXT);
+  private ServerStep step(LogEntry entry, Stage stage) throws NotReplayable {
+    return job.spec()
+        .serverStep(
+            stage.round(),
+            Exchanges.areIn(job.spec()) ? Optional.empty() : stateBefore(entry),
+            scratch.unsealedStateFile(NEXT));
+  }
+
+  private Optional<Path> stateBefore(LogEntry entry) throws NotReplayable {
     if (stateValues == 0 || entry.sequence() == 1) {
-      return job.spec().serverStep(entry.sequence(), Optional.empty(), after);
+      return Optional.empty();
     }
     if (stateBefore.isEmpty()) {
       throw new NotReplayable("the log names no optimizer state of the round before");
     }
-    Optional<Path> before = Optional.of(state(stateBefore.get().hex()));
-    return job.spec().serverStep(entry.sequence(), before, after);
+    return Optional.of(state(stateBefore.get().hex()));
   }
 
   private Path state(String digest) throws NotReplayable {

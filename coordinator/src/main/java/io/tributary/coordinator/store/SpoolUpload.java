@@ -141,7 +141,8 @@ final class SpoolUpload {
     checked = new ValueCheck(layout, rules.maxAbs(), rules.encoding());
     // Masked values are checked as a sum, and a ticket has none.
     ChunkInspector values =
-        SummedValues.areSentIn(job.spec()) || offered.totalBytes() == RemoteSum.TICKET_BYTES
+        SummedValues.areSentIn(job.spec(), offered.totalBytes())
+                || offered.totalBytes() == RemoteSum.TICKET_BYTES
             ? ChunkInspector.NONE
             : checked;
     checksum = 0;

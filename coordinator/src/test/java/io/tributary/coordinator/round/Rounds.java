@@ -36,7 +36,8 @@ final class Rounds {
         maxAttempts,
         Set.of(),
         Optional.empty(),
-        Set.of());
+        Set.of(),
+        false);
   }
 
   /** The same plan with sites whose tasks stalled lately. */
@@ -56,7 +57,8 @@ final class Rounds {
         plan.maxAttempts(),
         unresponsive,
         Optional.empty(),
-        Set.of());
+        Set.of(),
+        false);
   }
 
   static SiteName site(int index) {

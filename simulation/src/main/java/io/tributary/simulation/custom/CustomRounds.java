@@ -12,6 +12,7 @@ import io.tributary.common.algorithm.ServerStep;
 import io.tributary.common.algorithm.UpdateReader;
 import io.tributary.common.algorithm.UpdateSource;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.TaskJobs;
@@ -138,7 +139,7 @@ public final class CustomRounds implements FoldHook, SiteChooser {
     }
     try {
       RoundRecord record = Json.MAPPER.readValue(json, RoundRecord.class);
-      if (record.modelDigest() != null) {
+      if (record.modelDigest() != null && !record.outcome().equals(Exchanges.SOLVED)) {
         call(
             "round",
             record.round(),

@@ -7,6 +7,7 @@ import io.tributary.common.algorithm.ServerRules;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import java.nio.file.Path;
 import java.util.List;
@@ -58,7 +59,8 @@ public record ServerFunctions(
     refuse(
         test != null && job.model().personal() != null,
         "test= does not go with model.personal: only the sites have whole models; leave it out");
-    JobSpec named = job;
+    // A solved head would pass by functions that choose the sites or look at their updates.
+    JobSpec named = select != null || seeUpdates() ? Exchanges.without(job) : job;
     if (aggregate != null) {
       refuse(
           job.needs(Algorithm.Need.NOTE) || job.needs(Algorithm.Need.PLAIN_MEAN),

@@ -44,6 +44,8 @@ import java.util.TreeSet;
  * cluster at once. Only reports and sums come back. Confined to the thread of virtual time.
  */
 final class ClusterDriver implements RemoteSum {
+  private static final int NO_ROUND = Integer.MIN_VALUE;
+
   private final Cluster cluster;
   private final JobSpec job;
   private final SimulationListener audience;
@@ -51,7 +53,9 @@ final class ClusterDriver implements RemoteSum {
   private final List<LocalPlan> plans;
   private final Set<Integer> open = new TreeSet<>();
   private final Map<Integer, ClusterNode.Report> reports = new HashMap<>(); // of the phase
-  private int round = -1;
+  private int round = NO_ROUND;
+  private int exchange; // the sequence of the last one
+
   private boolean train;
   private long trainingNanos;
 
@@ -118,6 +122,15 @@ final class ClusterDriver implements RemoteSum {
 
   LocalEvaluation evaluate(SiteName site, EvaluationTask task) {
     return report(site, task.round(), false, task.weights()).evaluation();
+  }
+
+  long[] headSums(SiteName site, EvaluationTask task, boolean census) {
+    if (exchange != task.round()) {
+      exchange = task.round();
+      round = NO_ROUND;
+    }
+    return report(site, census ? ClusterNode.CENSUS : ClusterNode.GRADIENT, false, task.weights())
+        .sums();
   }
 
   private ClusterNode.Report report(SiteName site, int ofRound, boolean training, float[] weights) {
@@ -189,9 +202,9 @@ final class ClusterDriver implements RemoteSum {
       norms.put(input.digest(), ticket.getDouble(Integer.BYTES));
     }
 
-    if (round != base.round() + 1 || !train) { // the tickets are of a driver that was killed
+    if (round != base.next().round() || !train) { // the tickets are of a driver that was killed
       begin(
-          base.round() + 1,
+          base.next().round(),
           true,
           FloatFile.values(ByteBuffer.wrap(Files.readAllBytes(base.weights()))));
     }

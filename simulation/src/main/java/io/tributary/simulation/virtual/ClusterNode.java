@@ -42,6 +42,10 @@ import java.util.function.LongSupplier;
 public final class ClusterNode implements Cluster.Node {
   static final int MAX_RECIPE_BYTES = 1 << 30;
 
+  // The exchanges of a solved head travel as evaluations of these rounds.
+  static final int CENSUS = -1;
+  static final int GRADIENT = -2;
+
   /** A recipe is this, and then its texts or a table's files; a network's file comes last. */
   record Head(
       String job,
@@ -52,7 +56,8 @@ public final class ClusterNode implements Cluster.Node {
       List<String> names,
       Parcel data) {}
 
-  /** How a site's work ended; one of refusal, digest and evaluation is there. */
+  /** How a site's work ended; one of refusal, digest, evaluation and sums is there. */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
   record Report(
       int site,
       long nanos,
@@ -60,7 +65,8 @@ public final class ClusterNode implements Cluster.Node {
       String digest,
       double norm,
       Map<String, Double> metrics,
-      LocalEvaluation evaluation) {}
+      LocalEvaluation evaluation,
+      long[] sums) {}
 
   private final JobSpec job;
   private final int threads;
@@ -178,14 +184,19 @@ public final class ClusterNode implements Cluster.Node {
                 Sha256.hex(kept),
                 UpdateTiles.norm(values),
                 update.metrics(),
+                null,
                 null);
+      } else if (round == CENSUS || round == GRADIENT) {
+        long[] sums =
+            trainer.headSums(new EvaluationTask(job, 0, weights), round == CENSUS, control);
+        report = new Report(site, System.nanoTime() - began, null, null, 0, null, null, sums);
       } else {
         LocalEvaluation evaluation =
             trainer.evaluate(new EvaluationTask(job, round, weights), control);
-        report = new Report(site, System.nanoTime() - began, null, null, 0, null, evaluation);
+        report = new Report(site, System.nanoTime() - began, null, null, 0, null, evaluation, null);
       }
     } catch (TaskRefusedException e) {
-      report = new Report(site, 0, e.getMessage(), null, 0, null, null);
+      report = new Report(site, 0, e.getMessage(), null, 0, null, null, null);
     }
     return new byte[][] {Json.MAPPER.writeValueAsBytes(report), kept};
   }

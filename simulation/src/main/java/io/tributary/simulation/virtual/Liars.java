@@ -2,6 +2,11 @@ package io.tributary.simulation.virtual;
 
 import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.LocalUpdate;
+import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.analysis.SumsRefusedException;
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.head.HeadSums;
+import io.tributary.common.job.JobSpec;
 
 /**
  * Sites that lie: they train like the others, and send their update times a factor. With a negative
@@ -46,5 +51,16 @@ public record Liars(int sites, double factor, long weight) {
       delta[i] = (float) (delta[i] * factor);
     }
     return new LocalUpdate(delta, update.exampleCount(), update.metrics());
+  }
+
+  /** What it sends in an exchange that solves the head. */
+  long[] falsify(JobSpec job, boolean census, long[] words) {
+    HeadSums sums = HeadSums.read(Exchanges.layer(job).shape(), census, words);
+    sums.scaleGradient(factor);
+    try {
+      return sums.words();
+    } catch (SumsRefusedException e) {
+      throw new TaskRefusedException(e.getMessage(), e);
+    }
   }
 }

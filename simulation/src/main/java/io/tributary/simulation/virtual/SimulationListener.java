@@ -20,6 +20,15 @@ public interface SimulationListener {
   /** A step of a training is done; on the worker's thread. */
   default void stepDone() {}
 
+  /**
+   * A site has read so many more records to solve the head; on the worker's thread.
+   *
+   * @param sequence of the exchange in the job's log
+   * @param encodes whether this is a solve's first exchange, which runs the encoder
+   * @param total of all sites' records
+   */
+  default void solving(int sequence, boolean encodes, long records, long total) {}
+
   /** A training or an evaluation came to its end at a site. */
   default void taskOver() {}
 

@@ -116,6 +116,25 @@ final class VirtualClient implements LocalTrainer {
     return site.trainer().apply(null).columns(job);
   }
 
+  /** An exchange counts records, and those are no steps of training. */
+  private TaskControl encoding(EvaluationTask task, boolean census, TaskControl control) {
+    return new TaskControl() {
+      private long told;
+
+      @Override
+      public void progress(long done, long total) {
+        checkNotCancelled();
+        fleet.audience.solving(task.round(), census, done - told, fleet.records);
+        told = done;
+      }
+
+      @Override
+      public void checkNotCancelled() {
+        control.checkNotCancelled();
+      }
+    };
+  }
+
   private TaskControl heard(TaskControl control) {
     return new TaskControl() {
       @Override
@@ -138,6 +157,25 @@ final class VirtualClient implements LocalTrainer {
     LocalUpdate update =
         fleet.workers.train(engine -> site.trainer().apply(engine).train(task, control));
     return lies ? fleet.liars.falsify(update) : update;
+  }
+
+  @Override
+  public boolean solvesHeads() {
+    return true;
+  }
+
+  @Override
+  public long[] headSums(EvaluationTask task, boolean census, TaskControl control) {
+    fleet.audience.solving(task.round(), census, 0, fleet.records);
+    long[] words =
+        fleet.cluster.isPresent()
+            ? fleet.cluster.get().headSums(name, task, census)
+            : fleet.workers.train(
+                engine ->
+                    site.trainer()
+                        .apply(engine)
+                        .headSums(task, census, encoding(task, census, control)));
+    return lies ? fleet.liars.falsify(task.job(), census, words) : words;
   }
 
   @Override

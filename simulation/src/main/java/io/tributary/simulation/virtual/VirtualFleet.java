@@ -34,6 +34,7 @@ final class VirtualFleet {
   final Optional<ClusterDriver> cluster;
   final DropoutModel fate;
   final Liars liars;
+  final long records;
   final Function<SiteName, Optional<ClientPorts.Masks>> masks;
   final List<VirtualClient> away = new ArrayList<>();
   private final JobSpec job;
@@ -69,6 +70,10 @@ final class VirtualFleet {
     this.verifier = verifier;
     this.coordinator = coordinator;
     this.updateBytes = job.updateBytes();
+    this.records =
+        plans.values().stream()
+            .mapToLong(plan -> plan.exampleCount() + plan.evaluationExamples())
+            .sum();
     this.liars = options.liars();
     this.fate =
         new DropoutModel(

@@ -8,11 +8,12 @@ import io.tributary.training.backend.Tensor;
 import io.tributary.training.backend.cpu.CpuBackend;
 import io.tributary.training.backend.nd4j.Nd4jBackend;
 import io.tributary.training.engine.ComputeThreads;
-import io.tributary.training.engine.ImageEncoder;
+import io.tributary.training.engine.HeadEncoder;
 import io.tributary.training.engine.Precision;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.pretrained.internal.formats.StoredTypes;
 import java.nio.FloatBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -22,7 +23,7 @@ import java.util.function.ObjIntConsumer;
  * Loss, gradient and logits of a model with a frozen base, for batches of any size. Padding is left
  * out, and the rest is split into micro-batches whose gradients add up.
  */
-public final class FineTuningEngine implements ImageEncoder {
+public final class FineTuningEngine implements HeadEncoder {
   private final Workspace space;
   private final KeptActivations kept;
   private final Backbone backbone;
@@ -157,6 +158,19 @@ public final class FineTuningEngine implements ImageEncoder {
     space.backend.read(vector, (values, row) -> both.put(values));
     space.backend.read(head.forward(vector), (logits, row) -> both.put(logits));
     space.parameters.release();
+  }
+
+  @Override
+  public List<float[]> vectors(float[] parameters, TokenBatch batch, int width) {
+    space.load(parameters, KeptActivations.NONE);
+    List<float[]> all = new ArrayList<>();
+    for (MicroBatch micro : MicroBatch.of(space.sizes, batch, true)) {
+      space.backend.read(
+          head.lastInput(inputs.forward(micro)),
+          (values, row) -> all.add(Arrays.copyOf(values, width)));
+    }
+    space.parameters.release();
+    return all;
   }
 
   @Override

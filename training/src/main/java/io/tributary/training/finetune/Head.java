@@ -35,9 +35,14 @@ final class Head {
     return last.outputs;
   }
 
+  /** What the last layer reads. */
+  Tensor lastInput(Tensor x) {
+    return hidden == null ? x : hidden.forward(x);
+  }
+
   /** From (rows, d) to logits (rows, answers), valid until the next call. */
   Tensor forward(Tensor x) {
-    input = hidden == null ? x : hidden.forward(x);
+    input = lastInput(x);
     Tensor logits = last.forward(input, false, space.scratch("logits", x.rows(), answers()));
     trainedRows.ifPresent(rows -> rows.addLogits(input, logits));
     return logits;

@@ -9,7 +9,7 @@ import io.tributary.common.model.VisionRules;
 import io.tributary.common.privacy.NoisySum;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
-import io.tributary.training.engine.ImageEncoder;
+import io.tributary.training.engine.HeadEncoder;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.Examples;
@@ -66,7 +66,7 @@ public final class FrozenHead implements LanguageModelEngine {
         width ->
             config.base() == null
                 ? new TextFeatures(config, encoder -> VectorCache.of(encoder, width))
-                : new ImageFeatures(config, (ImageEncoder) engine.get(), width));
+                : new ImageFeatures(config, (HeadEncoder) engine.get(), width));
   }
 
   /** Returns the layout of the trained tensors alone. */

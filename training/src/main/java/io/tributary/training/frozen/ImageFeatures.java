@@ -2,7 +2,7 @@ package io.tributary.training.frozen;
 
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.engine.BatchImage;
-import io.tributary.training.engine.ImageEncoder;
+import io.tributary.training.engine.HeadEncoder;
 import io.tributary.training.engine.LogitLoss;
 import io.tributary.training.engine.TokenBatch;
 import java.util.Arrays;
@@ -13,13 +13,13 @@ import java.util.stream.IntStream;
 /** The vectors of images, for a model with a base. */
 final class ImageFeatures implements FrozenFeatures {
   private final TransformerConfig config;
-  private final ImageEncoder encoder;
+  private final HeadEncoder encoder;
   private final VectorCache cache;
   private final float[] unchanged;
   private final int classes;
   private final int values;
 
-  ImageFeatures(TransformerConfig config, ImageEncoder encoder, int width) {
+  ImageFeatures(TransformerConfig config, HeadEncoder encoder, int width) {
     this.config = config;
     this.encoder = encoder;
     this.unchanged = new float[config.layout().parameterCount()];

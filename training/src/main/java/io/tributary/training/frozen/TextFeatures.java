@@ -148,7 +148,7 @@ final class TextFeatures implements FrozenFeatures {
     if (cache != null) {
       cache.close();
       cache = null;
-      VectorCache.discardUnused();
+      VectorCache.discardUnused(0);
     }
   }
 

@@ -1,8 +1,8 @@
 package io.tributary.training.frozen;
 
 import java.io.IOException;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +22,10 @@ final class VectorCache implements AutoCloseable {
   private static final long MAX_VECTORS = Runtime.getRuntime().maxMemory() / 16 / 100;
 
   /** Guarded by itself, as {@link #users} is. */
-  private static final Map<Object, VectorCache> OPEN = new HashMap<>();
+  private static final Map<Object, VectorCache> OPEN = new LinkedHashMap<>(16, 0.75f, true);
+
+  /** Jobs take turns at a site, and must not encode their records anew in each exchange. */
+  private static final int MAX_IDLE = 3;
 
   /** A digest of all that the encoder reads of a record. */
   record Key(long high, long low) {}
@@ -39,7 +42,7 @@ final class VectorCache implements AutoCloseable {
     this.file = file;
   }
 
-  /** Opens the cache of all encoders that equal this one, and discards the unused caches. */
+  /** Opens the cache of all encoders that equal this one, and discards long unused ones. */
   static VectorCache of(Object encoder, int width) {
     int onHeap = Math.max(1, MAX_HEAP_BYTES / Float.BYTES / width);
     synchronized (OPEN) {
@@ -47,15 +50,18 @@ final class VectorCache implements AutoCloseable {
           OPEN.computeIfAbsent(
               encoder, any -> new VectorCache(onHeap, MAX_VECTORS, new VectorFile(width)));
       cache.users++;
-      discardUnused();
+      discardUnused(MAX_IDLE);
       return cache;
     }
   }
 
-  static void discardUnused() {
+  /** Discards the unused caches, but for so many that were used last. */
+  static void discardUnused(int spared) {
     synchronized (OPEN) {
-      OPEN.values().stream().filter(cache -> cache.users == 0).forEach(cache -> cache.file.close());
-      OPEN.values().removeIf(cache -> cache.users == 0);
+      List<VectorCache> idle = OPEN.values().stream().filter(cache -> cache.users == 0).toList();
+      List<VectorCache> old = idle.subList(0, Math.max(0, idle.size() - spared));
+      old.forEach(cache -> cache.file.close());
+      OPEN.values().removeAll(old);
     }
   }
 

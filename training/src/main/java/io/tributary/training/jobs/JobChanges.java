@@ -11,6 +11,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.config.YamlTree;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -59,8 +60,24 @@ public final class JobChanges {
     if (set.containsKey("sites") && !set.containsKey("round") && !set.containsKey("round.cohort")) {
       followSites(job, tree, set.containsKey("round.quorum"));
     }
-    return ConfigReader.readJson(
-        tree.toString().getBytes(StandardCharsets.UTF_8), JobSpec.class, "the cloned job");
+    JobSpec clone =
+        ConfigReader.readJson(
+            tree.toString().getBytes(StandardCharsets.UTF_8), JobSpec.class, "the cloned job");
+    if (Exchanges.SOLVED.equals(set.get("local.head")) && !Exchanges.areIn(clone)) {
+      throw UserErrorException.usage(Exchanges.CANNOT_SOLVE);
+    }
+    return needsTrainedHead(clone, set.keySet()) ? Exchanges.without(clone) : clone;
+  }
+
+  /** Solving would ignore a head's stated steps, and forget what it has learned from other data. */
+  private static boolean needsTrainedHead(JobSpec clone, Set<String> set) {
+    boolean statesTraining =
+        set.stream()
+            .anyMatch(key -> key.startsWith("local.") && !key.startsWith("local.class-weights"));
+    boolean otherData = set.contains("sites") || set.contains("dataset");
+    return !set.contains("local.head")
+        && ((Exchanges.areAllOf(clone) && statesTraining)
+            || (clone.model().initialWeights() != null && otherData));
   }
 
   /** The same for a job's fallbacks. Those that do not go with the changes are left out. */

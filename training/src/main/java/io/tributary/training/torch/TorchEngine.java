@@ -7,10 +7,12 @@ import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.VisionRules;
 import io.tributary.training.engine.ComputeThreads;
-import io.tributary.training.engine.ImageEncoder;
+import io.tributary.training.engine.HeadEncoder;
 import io.tributary.training.engine.TokenBatch;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Iterator;
 import java.util.List;
@@ -24,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * size. Optimizer, clipping and noise stay with the caller, so they are the same code on both
  * engines.
  */
-public final class TorchEngine implements ImageEncoder {
+public final class TorchEngine implements HeadEncoder {
   /** So many images travel in one request. */
   private static final int MAX_IMAGES = 16;
 
@@ -89,6 +91,25 @@ public final class TorchEngine implements ImageEncoder {
         Map.of("examples", examples(one, 0, slot -> 0), "output", output),
         parameters,
         into);
+  }
+
+  @Override
+  public List<float[]> vectors(float[] parameters, TokenBatch batch, int width) {
+    List<float[]> all = new ArrayList<>();
+    for (int first = 0; first < batch.sequences(); first += requestSize(batch)) {
+      List<Example> examples = examples(batch, first, batch::target);
+      long rows =
+          examples.stream()
+              .flatMapToInt(each -> IntStream.of(each.targets()))
+              .filter(target -> target != TokenBatch.NO_TARGET)
+              .count();
+      float[] packed = new float[Math.toIntExact(rows * width)];
+      model.ask("vectors", Map.of("examples", examples), parameters, packed);
+      for (int at = 0; at < packed.length; at += width) {
+        all.add(Arrays.copyOfRange(packed, at, at + width));
+      }
+    }
+    return all;
   }
 
   @Override

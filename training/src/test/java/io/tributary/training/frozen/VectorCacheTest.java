@@ -38,7 +38,7 @@ class VectorCacheTest {
         VectorCache other = VectorCache.of("model", width)) {
       for (VectorCache engine : List.of(one, other, one)) {
         read(engine, width, IntStream.range(0, 66).toArray());
-        VectorCache.discardUnused();
+        VectorCache.discardUnused(0);
       }
     }
     try (VectorCache next = VectorCache.of("model", width)) {

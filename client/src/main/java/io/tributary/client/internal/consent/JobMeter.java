@@ -11,6 +11,7 @@ import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.wire.TaskId;
 import java.io.IOException;
@@ -29,7 +30,7 @@ public final class JobMeter {
   private static final double HOUR_MILLIS = 3_600_000;
 
   /** Of one job, over all its runs: {@code jobs/DIGEST.used}. */
-  record Used(long updates, long millis) {}
+  record Used(long updates, long millis, @Nullable Long exchanges) {}
 
   private final SiteDatasets datasets;
   private final @Nullable Path home;
@@ -55,7 +56,14 @@ public final class JobMeter {
         Objects.requireNonNull(home).resolve("jobs").resolve(order.jobDigest().hex() + ".used");
     return control -> {
       Used before = used(file);
-      long updates = before.updates() + (order.id().kind() == TaskId.Kind.TRAIN ? 1 : 0);
+      boolean sums = order.stage().isExchange();
+      long updates = before.updates() + (order.id().kind() == TaskId.Kind.TRAIN && !sums ? 1 : 0);
+      long exchanges = Objects.requireNonNullElse(before.exchanges(), 0L);
+      if (sums && exchanges >= Exchanges.most(order.terms().job())) {
+        throw new TaskRefusedException(
+            "the job has used up the " + exchanges + " exchanges that may solve its head",
+            Outlook.LASTING.cause(null));
+      }
       PolicyChecks.objectionToUpdates(policy, order.terms().job(), updates)
           .ifPresent(
               why -> {
@@ -95,7 +103,10 @@ public final class JobMeter {
         DurableFiles.writeOwnerOnly(
             file,
             ConfigReader.toCanonicalJson(
-                new Used(result == null ? before.updates() : updates, millis.getAsLong())));
+                new Used(
+                    result == null ? before.updates() : updates,
+                    millis.getAsLong(),
+                    sums && result != null ? Long.valueOf(exchanges + 1) : before.exchanges())));
       }
     };
   }
@@ -104,7 +115,7 @@ public final class JobMeter {
     if (Files.notExists(file)) {
       DurableFiles.createOwnerOnlyDirectories(file.getParent());
       SiteHome.requireRoom(file.getParent(), "counts", "*.used");
-      return new Used(0, 0);
+      return new Used(0, 0, null);
     }
     return ConfigReader.readJson(
         BoundedFile.read(file, ConfigReader.MAX_CONFIG_BYTES), Used.class, file.toString());

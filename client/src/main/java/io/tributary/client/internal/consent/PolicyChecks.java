@@ -4,6 +4,7 @@ import io.tributary.client.SitePolicy;
 import io.tributary.client.internal.analysis.AnalysisPolicy;
 import io.tributary.common.algorithm.QFedAvg;
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Statistics;
 import io.tributary.common.job.TaskJobs;
@@ -111,13 +112,22 @@ public final class PolicyChecks {
           "the job asks for %d updates but this site's policy.max-rounds is %d"
               .formatted(updates, policy.maxRounds()));
     }
-    return Optional.ofNullable(policy.maxBytes())
-        .map(any -> updates * (job.updateBytes() + Members.mostTrailerBytes(job)))
-        .filter(bytes -> bytes > policy.maxBytes())
-        .map(
-            bytes ->
-                "%d updates have %d bytes but this site's policy.max-bytes is %d"
-                    .formatted(updates, bytes, policy.maxBytes()));
+    if (policy.maxBytes() == null) {
+      return Optional.empty();
+    }
+    long trailer = Members.mostTrailerBytes(job);
+    long bytes = Exchanges.areAllOf(job) ? 0 : updates * (job.updateBytes() + trailer);
+    long withSums = bytes + Exchanges.most(job) * (Exchanges.mostBytes(job) + trailer);
+    if (bytes > policy.maxBytes()) {
+      return Optional.of(
+          "%d updates have %d bytes but this site's policy.max-bytes is %d"
+              .formatted(updates, bytes, policy.maxBytes()));
+    }
+    return withSums <= policy.maxBytes()
+        ? Optional.empty()
+        : Optional.of(
+            "with the sums that solve its head, the job may take %d bytes but this site's policy.max-bytes is %d: state local.head: trained"
+                .formatted(withSums, policy.maxBytes()));
   }
 
   /** Of the job's {@code model} block. */

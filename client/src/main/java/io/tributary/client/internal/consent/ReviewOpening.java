@@ -5,6 +5,7 @@ import io.tributary.client.UpdateExplanation;
 import io.tributary.client.internal.analysis.AnalysisHistory;
 import io.tributary.client.internal.terms.MetricNames;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.page.Sheet;
 import java.util.ArrayList;
@@ -73,7 +74,10 @@ public final class ReviewOpening {
       sentences.addAll(
           job.rounds() == 0
               ? List.of("The job only evaluates a model, so no model update leaves.")
-              : ofUpdates(job, leaving));
+              : Exchanges.areAllOf(job) ? List.of() : ofUpdates(job, leaving));
+      if (Exchanges.areIn(job)) {
+        sentences.addAll(ofExchanges(job));
+      }
       sentences.add(ofEvaluations(job, leaving));
       if (job.protectsRecords()) {
         sentences.add(
@@ -129,6 +133,20 @@ public final class ReviewOpening {
                 ? "."
                 : ", and its " + String.join(", ", leaving.metrics()) + "."));
     return sentences;
+  }
+
+  private static List<String> ofExchanges(JobSpec job) {
+    return List.of(
+        String.format(
+            Locale.ROOT,
+            "To solve the model's last layer, exact sums leave in each of up to %,d exchanges, with up to %,d bytes each. They are the number of records of each class, sums of the model's vectors of the records (their mean, spread, gradient and curvature), and those losses that this site's policy lets leave.",
+            Exchanges.most(job),
+            Exchanges.mostBytes(job)),
+        job.masksUpdates()
+            ? "With secure aggregation, a coordinator that follows the protocol sees only the totals of at least %s sites."
+                .formatted(job.round().quorum())
+            : "The coordinator sees this site's own sums: there is no secure aggregation.",
+        "The sums have no noise. They show the vector of a record that is alone in its class, and can reveal others. A vector can betray its text or image.");
   }
 
   private static String ofEvaluations(JobSpec job, UpdateExplanation leaving) {

@@ -4,17 +4,20 @@ import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.Members;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.wire.Digest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -26,8 +29,10 @@ import java.util.Optional;
  * @param training digest of what decides an update, beside the data and the model
  * @param sites all that are in every sum of the run; null if a sum may have other ones
  * @param rows null at a site without named data sets, or if they are not known
+ * @param vectors see {@link #vectorsOf}; null unless the run solves a head
  */
-public record SumTerms(String label, String training, List<String> sites, RowSample rows) {
+public record SumTerms(
+    String label, String training, List<String> sites, RowSample rows, String vectors) {
   private static final int MAX_BYTES = 128 << 10;
 
   public static SumTerms of(TaskOrder order) {
@@ -50,11 +55,22 @@ public record SumTerms(String label, String training, List<String> sites, RowSam
             ConfigReader.toCanonicalJson(
                 List.of(job.seed(), job.rounds(), job.model(), job.data(), job.local()))),
         fixed ? members.stream().map(SiteName::value).toList() : null,
-        null);
+        null,
+        Exchanges.areIn(job) ? vectorsOf(job).hex() : null);
+  }
+
+  /** What decides the vectors of a job's first solve. Adapters start at zero, so they do not. */
+  public static Digest vectorsOf(JobSpec job) {
+    return Digest.sha256(
+        ConfigReader.toCanonicalJson(
+            List.of(
+                job.seed(),
+                job.model().base().digest(),
+                Objects.toString(job.model().initialWeights(), ""))));
   }
 
   public SumTerms on(RowSample sample) {
-    return new SumTerms(label, training, sites, sample);
+    return new SumTerms(label, training, sites, sample, vectors);
   }
 
   /**

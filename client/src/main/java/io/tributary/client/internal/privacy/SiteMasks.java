@@ -13,6 +13,7 @@ import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.MaskKey;
 import io.tributary.common.masks.MaskedRound;
@@ -121,7 +122,7 @@ public final class SiteMasks {
     JobSpec job = order.terms().job();
     boolean trains = order.id().kind() == TaskId.Kind.TRAIN;
     try {
-      if (log.isPresent() && log.get().next(id) > job.rounds()) {
+      if (log.isPresent() && log.get().next(id) > Exchanges.lastSequence(job)) {
         ended(id);
         require(!trains, "the log has all rounds of this run");
         return order;
@@ -134,7 +135,7 @@ public final class SiteMasks {
         crash.reached(CrashMoment.KEY_MADE);
       }
       Run run = find(id).orElseThrow();
-      run.rounds = job.rounds();
+      run.rounds = Exchanges.lastSequence(job);
       heardOf(id);
       if (!trains) {
         return order;
@@ -270,7 +271,7 @@ public final class SiteMasks {
     require(
         job.masksUpdates()
             && task.round() >= 1
-            && task.round() <= job.rounds()
+            && task.round() <= Exchanges.lastSequence(job)
             && request.getBaseDigest().size() == Digest.BYTES,
         "the request is of no masked round");
     Digest base = Digest.of(request.getBaseDigest().toByteArray());
@@ -289,7 +290,7 @@ public final class SiteMasks {
     if (!Members.read(request.getCommittee().toByteString()).rows().contains(run.own)) {
       return withoutKey();
     }
-    run.rounds = job.rounds();
+    run.rounds = Exchanges.lastSequence(job);
     heardOf(id);
     Members members = committee(id, run, request.getCommittee(), job, jobDigest);
     MaskedRound round = new MaskedRound(id, task.round(), base, jobDigest, members);

@@ -239,7 +239,7 @@ public final class FinishedModels {
                 TableConfig.class,
                 scaling.toString())
             : known.job.modelConfig();
-    int round = known.model.getRound();
+    int round = known.model.hasJobRound() ? known.model.getJobRound() : known.model.getRound();
     ModelDescription description =
         ModelDescription.of(known.job.name(), round, known.digest, config);
     Optional<float[]> own =

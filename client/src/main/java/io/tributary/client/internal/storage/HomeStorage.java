@@ -313,6 +313,10 @@ public final class HomeStorage implements ClientStorage {
             bases.values().stream().findAny().map(home::sumTerms).flatMap(SumTerms::read);
         if (earlier.isEmpty() || !SumTerms.of(order).on(rows.get()).mayFollow(earlier.get())) {
           all.putAll(bases);
+          earlier
+              .map(SumTerms::vectors)
+              .ifPresent(
+                  vectors -> all.put(Digest.fromHex(vectors), bases.values().iterator().next()));
         }
       }
     }
@@ -330,9 +334,10 @@ public final class HomeStorage implements ClientStorage {
           file,
           statement -> {
             LogEntry entry = StatementBodies.entry(statement.getBody());
-            if (entry.sequence() > 0 && entry.opened().isEmpty()) {
+            if (entry.sequence() == 1 && entry.opened().isEmpty()) {
               bytes[0] = Long.MAX_VALUE;
-            } else if (entry.folded().stream().anyMatch(update -> update.pseudonym().equals(own))) {
+            } else if (entry.opened().isPresent()
+                && entry.folded().stream().anyMatch(update -> update.pseudonym().equals(own))) {
               bases.put(entry.baseDigest(), run);
             }
           });

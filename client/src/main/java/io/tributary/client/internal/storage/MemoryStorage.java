@@ -9,6 +9,7 @@ import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.internal.terms.ReadyUpdate;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.train.TrainingTask;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.FloatFile;
@@ -196,7 +197,9 @@ public final class MemoryStorage implements ClientStorage {
     Bytes out =
         new Bytes(
             Math.toIntExact(
-                order.terms().job().updateBytes()
+                (order.stage().isExchange()
+                        ? Exchanges.bytes(order.terms().job(), order.stage().isCensus())
+                        : order.terms().job().updateBytes())
                     + (order.masking() == null ? 0 : order.masking().members().trailerBytes())));
     content.writeTo(out);
     return ready(order, out.whole(), metrics);

@@ -5,6 +5,7 @@ import io.tributary.client.internal.home.ModelDownload;
 import io.tributary.client.internal.terms.ReadyUpdate;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.train.LocalEvaluation;
+import io.tributary.common.exchange.Stage;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
@@ -68,6 +69,7 @@ public final class ClientTask {
 
   final Digest job;
   public TaskId id; // another one when late work goes on in a later round
+  public Stage stage;
   private Digest model;
 
   /** The last round in which its update can count; 0 if only in its own. */
@@ -103,6 +105,7 @@ public final class ClientTask {
   /** A task that was just offered. */
   ClientTask(TaskId id, Digest job, Digest model) {
     this.id = id;
+    this.stage = Stage.training(id.round());
     this.job = job;
     this.model = model;
   }
@@ -160,6 +163,7 @@ public final class ClientTask {
   /** The work goes on as that of a later offer. */
   void goOnAs(TaskId later, Digest offeredModel) {
     id = later;
+    stage = Stage.training(later.round());
     model = offeredModel;
     commitSent = false;
     unanswered = 0;

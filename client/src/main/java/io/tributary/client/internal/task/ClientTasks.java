@@ -30,6 +30,7 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.algorithm.FedBuff;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.receipts.Receipt;
@@ -610,6 +611,7 @@ public final class ClientTasks {
   }
 
   private void begin(ClientTask task, TaskOffer offer, Manifest model) {
+    task.stage = Stage.of(offer);
     Optional<String> objection = consent.objection(offer.getJobJson().toByteArray());
     if (objection.isPresent()) {
       refuse(task, objection.get());
@@ -640,9 +642,12 @@ public final class ClientTasks {
         task.lastRound =
             Math.min(lastTerms.job().rounds(), task.id.round() + buffered.maxStaleness());
       }
+      order = order.at(task.stage);
       Layout layout = order.terms().job().updateLayout();
       boolean partlyFrozen =
-          layout.trainableCount() < layout.parameterCount() || lastTerms.job().analysis() != null;
+          layout.trainableCount() < layout.parameterCount()
+              || lastTerms.job().analysis() != null
+              || order.stage().isExchange();
       ModelDownload download =
           storage.receive(
               model, partlyFrozen, () -> agentThread.execute(() -> modelReceived(task)));

@@ -7,6 +7,7 @@ import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.home.ModelDownload;
 import io.tributary.client.internal.home.RowSample;
 import io.tributary.client.internal.home.SpendFile;
+import io.tributary.client.internal.home.SumTerms;
 import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.internal.storage.ClientStorage;
 import io.tributary.client.internal.terms.MetricNames;
@@ -26,6 +27,8 @@ import io.tributary.client.train.TrainingTask;
 import io.tributary.common.algorithm.Algorithm;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.head.HeadSums;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.TaskJobs;
@@ -105,9 +108,13 @@ public final class ClientTraining {
       throws IOException {
     UpdateTerms terms = order.terms();
     // The coordinator hears at once that work has begun, not with the first step that is done.
-    control.progress(0, terms.plan().steps() * terms.job().passes());
+    control.progress(
+        0, order.stage().isExchange() ? 0 : terms.plan().steps() * terms.job().passes());
     if (terms.job().analysis() != null) {
-      return sum(order, weights(model), control);
+      float[] state = weights(model);
+      long[] values = analyses.of(order).answer(site, order.id().round(), state);
+      control.progress(1, 1);
+      return sum(order, state, values);
     }
     if (order.masking() != null) {
       storage.keepSumTerms(order, () -> rows(order));
@@ -117,11 +124,14 @@ public final class ClientTraining {
     }
     float[] weights = weights(model);
     requireNoRepeat(order, weights);
+    if (order.stage().isExchange()) {
+      return sum(order, weights, headSums(order, weights, control));
+    }
     MaskedRound masks = order.masking() == null ? null : masks(order, weights);
     keepScaling(order);
     Optional<ReadyUpdate> ticket =
         storage.ticket(
-            order, () -> new TrainingTask(terms.job(), order.id().round(), site, weights));
+            order, () -> new TrainingTask(terms.job(), order.stage().round(), site, weights));
     if (ticket.isPresent()) {
       return ticket.get();
     }
@@ -141,11 +151,28 @@ public final class ClientTraining {
     return ready;
   }
 
-  /** Puts a round's sums of an analysis into the outbox. */
-  private ReadyUpdate sum(TaskOrder order, float[] state, TaskControl control) throws IOException {
-    long[] values = analyses.of(order).answer(site, order.id().round(), state);
+  /** This site's values in an exchange, without the losses that its policy withholds. */
+  private long[] headSums(TaskOrder order, float[] weights, TaskControl control) {
+    JobSpec job = order.terms().job();
+    boolean census = order.stage().isCensus();
+    HeadSums sums =
+        HeadSums.read(
+            Exchanges.layer(job).shape(),
+            census,
+            trainer.headSums(
+                new EvaluationTask(job, order.id().round(), weights), census, control));
+    if (!PolicyChecks.lets(datasets.policyFor(job), JobSpec.TRAINING_METRICS.get(0))) {
+      sums.withholdTrainingLoss();
+    }
+    if (!PolicyChecks.lets(datasets.policyFor(job), MetricNames.LOSS)) {
+      sums.withholdValidation();
+    }
+    return Arrays.copyOf(Exchanges.format(job).split(sums.words()), Exchanges.values(job, census));
+  }
+
+  /** Puts the sums of an analysis or of an exchange into the outbox. */
+  private ReadyUpdate sum(TaskOrder order, float[] state, long[] values) throws IOException {
     MaskedRound masks = order.masking() == null ? null : masks(order, state);
-    control.progress(1, 1);
     crash.reached(CrashMoment.UPDATE_TRAINED);
     ReadyUpdate ready =
         storage.put(
@@ -177,6 +204,14 @@ public final class ClientTraining {
         datasets.policyFor(order.terms().job()).repeatMasked()
             ? Map.of()
             : storage.maskedBases(order, () -> rows(order));
+    String encoded =
+        order.stage().isExchange() ? used.get(SumTerms.vectorsOf(order.terms().job())) : null;
+    if (encoded != null) {
+      throw new TaskRefusedException(
+          "this site's vectors from this very model and seed are in a masked sum of run %s, and a repeat could betray them: state another seed, add noise, or let the site set policy.repeat-masked. See Repeats in docs/reference/privacy.md"
+              .formatted(encoded),
+          Outlook.LASTING.cause(null));
+    }
     String run = used.isEmpty() ? null : used.get(digest(weights));
     if (run != null) {
       throw new TaskRefusedException(
@@ -226,7 +261,8 @@ public final class ClientTraining {
     return out -> {
       LongSupplier counted =
           job.maskFormat()
-              .count(values, order.terms().weight(), job.seed(), site.value(), order.id().round());
+              .count(
+                  values, order.terms().weight(), job.seed(), site.value(), order.stage().round());
       try {
         writeSummed(order, masks, counted, out);
       } finally {
@@ -239,7 +275,7 @@ public final class ClientTraining {
       TaskOrder order, MaskedRound masks, LongSupplier counted, OutputStream out)
       throws IOException {
     JobSpec job = order.terms().job();
-    SummedValues values = SummedValues.of(job, order.id().round());
+    SummedValues values = SummedValues.of(job, order.stage());
     try {
       if (masks == null && (storage.isSimulated() || !job.masksUpdates())) {
         MaskedRound.leaveOut(counted, values.count(), out);

@@ -66,7 +66,7 @@ final class LocalRound implements Algorithm.Site {
     this.job = terms.job();
     this.layout = job.modelConfig().layout();
     this.site = site;
-    this.round = order.id().round();
+    this.round = order.stage().round();
     this.trainer = trainer;
     this.control = control;
     this.steps = terms.plan().steps();

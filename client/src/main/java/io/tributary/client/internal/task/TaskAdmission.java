@@ -29,6 +29,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.TaskJobs;
 import io.tributary.common.model.BaseFiles;
@@ -215,7 +216,7 @@ public final class TaskAdmission implements JobExaminer {
       throw new TaskRefusedException(
           "the coordinator has signed two histories of this run: see this site's log");
     }
-    if (id.round() < (trains ? 1 : 0) || id.round() > job.rounds()) {
+    if (id.round() < (trains ? 1 : 0) || id.round() > Exchanges.lastSequence(job)) {
       throw new TaskRefusedException(
           "round is " + id.round() + " but the job has rounds 1 to " + job.rounds());
     }

@@ -1,5 +1,11 @@
 package io.tributary.client.internal.terms;
 
+import io.tributary.client.train.LocalPlan;
+import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.exchange.Stage;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.TaskId;
@@ -23,14 +29,46 @@ public record TaskOrder(
     UpdateTerms terms,
     Masking masking,
     String context,
-    boolean oldMetrics) {
+    boolean oldMetrics,
+    Stage stage) {
+  /** A task of a job without exchanges. */
+  public TaskOrder(
+      TaskId id,
+      Digest jobDigest,
+      Manifest model,
+      UpdateTerms terms,
+      Masking masking,
+      String context,
+      boolean oldMetrics) {
+    this(id, jobDigest, model, terms, masking, context, oldMetrics, Stage.training(id.round()));
+  }
+
+  /** Returns the task at the offered stage, or refuses one that its job does not have. */
+  public TaskOrder at(Stage offered) {
+    JobSpec job = terms.job();
+    if (!Exchanges.areIn(job) || id.kind() != TaskId.Kind.TRAIN) {
+      return this;
+    }
+    if (!offered.isExchange()
+        && (Exchanges.areAllOf(job) || offered.round() < 1 || offered.round() > job.rounds())) {
+      throw new TaskRefusedException("the job trains in no round " + offered.round());
+    }
+    UpdateTerms own =
+        switch (offered.kind()) {
+          case TRAINING -> Kinds.with(terms, "job", Exchanges.without(job));
+          case TUNING -> terms;
+          case CENSUS, GRADIENT ->
+              Kinds.with(terms, "plan", new LocalPlan(1, 1, 1)); // sums have weight 1
+        };
+    return new TaskOrder(id, jobDigest, model, own, masking, context, oldMetrics, offered);
+  }
 
   public TaskOrder masked(Masking with, String within) {
-    return new TaskOrder(id, jobDigest, model, terms, with, within, oldMetrics);
+    return new TaskOrder(id, jobDigest, model, terms, with, within, oldMetrics, stage);
   }
 
   public TaskOrder trainedOn(long examples) {
     return new TaskOrder(
-        id, jobDigest, model, terms.trainedOn(examples), masking, context, oldMetrics);
+        id, jobDigest, model, terms.trainedOn(examples), masking, context, oldMetrics, stage);
   }
 }

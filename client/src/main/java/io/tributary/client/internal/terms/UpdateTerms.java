@@ -5,6 +5,7 @@ import io.tributary.client.train.LocalUpdate;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.algorithm.Algorithm;
 import io.tributary.common.algorithm.UpdateRefusedException;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.TaskJobs;
 import io.tributary.common.masks.Members;
@@ -45,7 +46,12 @@ public record UpdateTerms(JobSpec job, LocalPlan plan, int chunkBytes, PrivateTe
    *     limits}
    */
   public UpdateTerms(JobSpec job, LocalPlan plan, WireLimits limits) {
-    this(job, plan, limits.chunkBytesFor(job.updateBytes() + Members.mostTrailerBytes(job)), null);
+    this(
+        job,
+        plan,
+        limits.chunkBytesFor(
+            Math.max(job.updateBytes(), Exchanges.mostBytes(job)) + Members.mostTrailerBytes(job)),
+        null);
   }
 
   /** What happens to an update on the way, one line a stage, in order. */

@@ -9,6 +9,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.SummedValues;
 import io.tributary.common.receipts.Pseudonyms;
 import io.tributary.common.store.Sha256;
+import io.tributary.coordinator.job.JobRounds;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
@@ -113,7 +114,7 @@ public final class Successors {
         || whole.hasOwnModels()) {
       return whole;
     }
-    keys.put("rounds", Math.max(1, whole.rounds() - head.round()));
+    keys.put("rounds", Math.max(1, whole.rounds() - JobRounds.done(ledger, job)));
     keys.withObjectProperty("model").put("initial-weights", head.digest());
     try {
       JobSpec rest = SummedValues.inNewestFormat(read(keys));

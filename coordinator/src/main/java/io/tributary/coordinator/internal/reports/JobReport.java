@@ -4,6 +4,7 @@ import static io.tributary.common.page.Sheet.facts;
 import static io.tributary.common.page.Sheet.row;
 
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.ShownState;
@@ -29,8 +30,10 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -88,7 +91,7 @@ public final class JobReport {
   private Cell state(JobFigures figures) {
     ShownState state = JobViews.state(view);
     return figures.state(
-        state, published, state == ShownState.WAITING ? view.reason() : row.reason());
+        state, view.round(), state == ShownState.WAITING ? view.reason() : row.reason());
   }
 
   private Sheet analysis(Map<String, Cell> about) {
@@ -169,7 +172,25 @@ public final class JobReport {
     return new Sheet(sections);
   }
 
+  /** Most entries of such a log are exchanges, which have no record. */
+  private Section verifiedLogWithExchanges() {
+    Set<String> unsigned =
+        history.stream()
+            .map(RoundRecord::modelDigest)
+            .filter(Objects::nonNull)
+            .collect(Collectors.toCollection(HashSet::new));
+    Section log = signed.whole(published, entry -> unsigned.remove(entry.resultDigest().hex()));
+    if (!unsigned.isEmpty()) {
+      throw UserErrorException.failed(
+          "the ledger is damaged: it has the record of a model that the signed log does not name. No report was written; make it from a backup");
+    }
+    return log;
+  }
+
   private Section verifiedLog() {
+    if (Exchanges.areIn(row.spec())) {
+      return verifiedLogWithExchanges();
+    }
     Set<String> models =
         history.stream()
             .map(record -> record.round() + " " + record.modelDigest())

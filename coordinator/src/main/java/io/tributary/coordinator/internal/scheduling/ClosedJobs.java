@@ -17,6 +17,7 @@ import io.tributary.common.wire.v1.TaskOutcome;
 import io.tributary.coordinator.internal.sites.ConnectedSites;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.BestRound;
+import io.tributary.coordinator.job.JobRounds;
 import io.tributary.coordinator.job.LedgerAnswers;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.AnswerRow;
@@ -136,9 +137,7 @@ public final class ClosedJobs {
       return Optional.empty();
     }
     FinishedModel.Builder answer =
-        FinishedModel.newBuilder()
-            .setRunId(job.runId())
-            .setRound(model.kept().round())
+        JobRounds.finished(ledger, job, model.kept())
             .setOffset(request.getOffset())
             .setJobJson(request.getOffset() == 0 ? job.jobJson() : ByteString.EMPTY);
     Path weights =
@@ -245,7 +244,8 @@ public final class ClosedJobs {
     }
     tellEnded(
         participants,
-        LedgerAnswers.jobEnded(job, new BestRound(job.spec(), JobViews.records(ledger, job))));
+        LedgerAnswers.jobEnded(
+            ledger, job, new BestRound(job.spec(), JobViews.records(ledger, job))));
   }
 
   /**

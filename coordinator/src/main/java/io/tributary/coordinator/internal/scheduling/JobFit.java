@@ -1,6 +1,8 @@
 package io.tributary.coordinator.internal.scheduling;
 
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.exchange.HeadState;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.Members;
 import io.tributary.common.receipts.LogEntry;
@@ -55,9 +57,9 @@ final class JobFit {
                   + " round.cohort or round.over-selection")
               .formatted(sites, most));
     }
-    long stateBytes = job.serverStateValues() * Float.BYTES;
+    long stateBytes = HeadState.values(job) * Float.BYTES;
     double diskBytes =
-        (double) updateBytes * sites
+        (double) Math.max(updateBytes, Exchanges.mostBytes(job)) * sites
             + (double) modelBytes * MODELS_ON_DISK
             + (double) stateBytes * STATES_ON_DISK;
     if (diskBytes > usableDiskBytes) {

@@ -12,6 +12,7 @@ import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.BoundedSites;
 import io.tributary.coordinator.job.DataCoverage;
+import io.tributary.coordinator.job.JobRounds;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.job.RoundRecord;
@@ -102,7 +103,7 @@ public final class JobViews {
         row.runId(),
         states.apply(row).toString(),
         reason(row),
-        head.map(ModelRow::round).orElse(0),
+        JobRounds.done(ledger, row),
         row.spec().rounds(),
         keptDigest(row, head),
         modelDirectory(row, head),
@@ -236,7 +237,7 @@ public final class JobViews {
         row.name(),
         states.apply(row).toString(),
         row.reason().isEmpty() ? null : row.reason(),
-        head.map(ModelRow::round).orElse(0),
+        JobRounds.done(ledger, row),
         row.spec().rounds(),
         null,
         null,
@@ -280,13 +281,17 @@ public final class JobViews {
     List<RoundRecord> records = records(ledger, row);
     BestRound best = new BestRound(row.spec(), records);
     boolean completed = row.state() == JobState.COMPLETED;
-    RoundRecord.HeldOut last = best.kept(completed).map(RoundRecord::heldOut).orElse(null);
+    RoundRecord.HeldOut last =
+        best.kept(completed)
+            .filter(record -> completed || JobRounds.describes(record, row, head))
+            .map(RoundRecord::heldOut)
+            .orElse(null);
     String noLoss = last == null ? null : last.whyNoLoss();
     return new JobSummary(
         row.name(),
         row.shownState().toString(),
         row.reason().isEmpty() ? noLoss : row.reason(),
-        head.map(ModelRow::round).orElse(0),
+        JobRounds.done(ledger, row),
         last == null ? null : records.get(0).heldOut().loss(),
         last == null ? null : last.loss(),
         keptDigest(row, head),

@@ -182,19 +182,25 @@ final class ImageData extends SequenceData implements RecordExamples {
 
   private void fill(int index, OptionalLong trainingSeed, TokenBatch batch, int sequence) {
     Augmentation changes = trainingSeed.isPresent() ? job.data().augment() : null;
+    BatchImage original =
+        new BatchImage(
+            () -> Preprocessing.normalized(images.pixels(index, vision), vision),
+            images.identity(index));
     batch.setImage(
         sequence,
-        new BatchImage(
-            () -> {
-              float[] pixels = images.pixels(index, vision);
-              return Preprocessing.normalized(
-                  changes == null
-                      ? pixels
-                      : RandomChanges.apply(
-                          pixels, vision.size(), changes, trainingSeed.getAsLong()),
-                  vision);
-            },
-            changes == null ? Long.valueOf(images.identity(index)) : null));
+        changes == null
+            ? original
+            : new BatchImage(
+                () ->
+                    Preprocessing.normalized(
+                        RandomChanges.apply(
+                            images.pixels(index, vision),
+                            vision.size(),
+                            changes,
+                            trainingSeed.getAsLong()),
+                        vision),
+                null,
+                original));
     if (targets[index] instanceof Target.Value value) {
       batch.setValues(sequence, (float) ((value.number() - head.centre()) / head.spread()));
     } else if (head.realTargets()) {

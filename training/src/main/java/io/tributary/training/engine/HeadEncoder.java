@@ -1,12 +1,16 @@
 package io.tributary.training.engine;
 
+import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
-/** An engine that can say what its classifier reads of an image. */
+/** An engine that can say what its classifier reads. */
 @NullMarked
-public interface ImageEncoder extends LanguageModelEngine {
+public interface HeadEncoder extends LanguageModelEngine {
   /** Writes the input of the classifier's last layer and then the logits, for one image. */
   void encode(float[] parameters, TokenBatch one, float[] into);
+
+  /** Returns the last layer's input, which is so wide, for each slot that has a target. */
+  List<float[]> vectors(float[] parameters, TokenBatch batch, int width);
 
   /** Equal for engines that give the same bits for one base model. */
   String arithmetic();

@@ -1,0 +1,172 @@
+package io.tributary.common.exchange;
+
+import io.tributary.common.algorithm.AggregationRefusedException;
+import io.tributary.common.head.HeadSolver;
+import io.tributary.common.head.HeadSums;
+import io.tributary.common.head.StoredFields;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.store.FloatFile;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.math.BigDecimal;
+import java.math.MathContext;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Where a job with a solved head stands. It takes the place of a server optimizer's state, so it is
+ * stored, signed and replayed as that is.
+ *
+ * <pre>
+ * with adapters:  solve ─► round 1 ─► … ─► last round, which ends with a second solve
+ * head-only:      each round is a solve, which ends at once unless the data has changed
+ * </pre>
+ */
+public final class HeadState {
+  private static final int FORMAT = 1;
+
+  private final JobSpec job;
+  private final HeadSolver solver;
+  private int round; // of the last exchange
+  private int exchanges; // in all solves
+  private int lastSequence; // of an exchange
+
+  /** How a solve has ended. */
+  public record Solve(HeadSolver.Phase outcome, int exchanges, double ridge) {
+    public boolean isAmiss() {
+      return outcome == HeadSolver.Phase.LACKS_CLASSES || outcome == HeadSolver.Phase.CUT_SHORT;
+    }
+
+    public String sentence() {
+      return switch (outcome) {
+        case SOLVED ->
+            "the head was solved in %d exchanges, with a ridge of %s"
+                .formatted(
+                    exchanges,
+                    BigDecimal.valueOf(ridge)
+                        .round(new MathContext(3))
+                        .stripTrailingZeros()
+                        .toPlainString());
+        case NO_BETTER -> "the head stays, because solving it again gave no better one";
+        case LACKS_CLASSES -> "the head stays, because a site with much of a class was away";
+        default ->
+            exchanges < HeadSolver.MAX_EXCHANGES
+                ? "the head was not solved to the end, because a site was lost"
+                : "the head has not converged in " + exchanges + " exchanges";
+      };
+    }
+  }
+
+  /** The state before the first exchange. */
+  public HeadState(JobSpec job) {
+    this.job = job;
+    this.solver = new HeadSolver(Exchanges.layer(job).shape());
+    this.round = Exchanges.areAllOf(job) ? 1 : 0;
+  }
+
+  private void store(StoredFields fields) throws IOException {
+    if (fields.count(FORMAT) != FORMAT) {
+      throw new IOException("the state of the head's solver is of a newer version of Tributary");
+    }
+    round = fields.count(round);
+    exchanges = fields.count(exchanges);
+    lastSequence = fields.count(lastSequence);
+    solver.store(fields);
+  }
+
+  /** Returns the length of any job's state file, in floats. */
+  public static long values(JobSpec job) {
+    if (!Exchanges.areIn(job)) {
+      return job.serverStateValues();
+    }
+    AtomicLong count = new AtomicLong();
+    try {
+      new HeadState(job).store(values -> count.addAndGet(values.length));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return count.get();
+  }
+
+  /** Reads a state file. There is none before the first exchange. */
+  public static HeadState read(JobSpec job, Optional<Path> path) throws IOException {
+    HeadState state = new HeadState(job);
+    if (path.isPresent()) {
+      try (FloatFile file = FloatFile.open(path.get())) {
+        AtomicLong at = new AtomicLong();
+        state.store(values -> file.read(at.getAndAdd(values.length), values, 0, values.length));
+      }
+    }
+    return state;
+  }
+
+  /** Writes a state file, and returns its {@link FloatFile#checksum}. */
+  public long write(Path path) throws IOException {
+    AtomicLong at = new AtomicLong();
+    AtomicLong checksum = new AtomicLong();
+    try (FloatFile file = FloatFile.create(path)) {
+      store(
+          values -> {
+            requireFinite(values);
+            checksum.addAndGet(FloatFile.checksum(at.get(), values, 0, values.length));
+            file.write(at.getAndAdd(values.length), values, 0, values.length);
+          });
+    }
+    return checksum.get();
+  }
+
+  /** Returns what follows the model of a sequence. After the last round, that is one too many. */
+  public Stage after(int sequence) {
+    int trained = sequence - exchanges;
+    if (!solver.phase().isOver()) {
+      Stage.Kind kind =
+          solver.phase() == HeadSolver.Phase.CENSUS ? Stage.Kind.CENSUS : Stage.Kind.GRADIENT;
+      return new Stage(kind, round, solver.exchanges() + 1);
+    } else if (Exchanges.areAllOf(job)) {
+      return new Stage(Stage.Kind.CENSUS, round + 1, 1);
+    } else if (trained == job.rounds() && round == 0) {
+      return new Stage(Stage.Kind.CENSUS, trained, 1);
+    }
+    // A head that could not be solved is trained with the adapters.
+    return new Stage(
+        solver.hasSolution() ? Stage.Kind.TUNING : Stage.Kind.TRAINING, trained + 1, 0);
+  }
+
+  /** Returns the solve that the model of a sequence has ended, if any. */
+  public Optional<Solve> endedBy(int sequence) {
+    return sequence == lastSequence && solver.phase().isOver()
+        ? Optional.of(new Solve(solver.phase(), solver.exchanges(), solver.ridge()))
+        : Optional.empty();
+  }
+
+  /**
+   * Takes the exchange with this sequence, and returns the next head.
+   *
+   * @param total of the sites' sums; empty if one of the solve's sites is missing
+   */
+  public float[] advance(int sequence, float[] offered, Optional<HeadSums> total) {
+    round = after(sequence - 1).round();
+    exchanges++;
+    lastSequence = sequence;
+    if (solver.phase().isOver()) {
+      solver.solveAgain();
+    }
+    if (total.isEmpty()) {
+      return solver.interrupted(offered, !job.masksUpdates());
+    } else if (Exchanges.areAllOf(job) && solver.hasSolved(total.get())) {
+      solver.keep();
+      return offered;
+    }
+    float[] next = solver.next(offered, total.get());
+    requireFinite(next);
+    return next;
+  }
+
+  private static void requireFinite(float[] values) {
+    if (FloatFile.firstNotFinite(values, 0, values.length) >= 0) {
+      throw new AggregationRefusedException(
+          "the sites' sums give no head, so a site has sent wrong numbers: state aggregation.max-share to train the head within bounds");
+    }
+  }
+}

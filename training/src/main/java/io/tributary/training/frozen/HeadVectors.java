@@ -1,0 +1,176 @@
+package io.tributary.training.frozen;
+
+import io.tributary.common.head.HeadShape;
+import io.tributary.common.head.HeadSums;
+import io.tributary.common.head.LastLayer;
+import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.model.VisionRules;
+import io.tributary.common.store.FloatFile;
+import io.tributary.common.store.Sha256;
+import io.tributary.training.engine.BatchImage;
+import io.tributary.training.engine.ClassWeights;
+import io.tributary.training.engine.HeadEncoder;
+import io.tributary.training.engine.TokenBatch;
+import io.tributary.training.examples.ExampleSource;
+import io.tributary.training.examples.Examples;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.LongConsumer;
+import java.util.function.ObjIntConsumer;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+
+/**
+ * A model whose head is being solved. It encodes each batch once for all exchanges and evaluations,
+ * and computes the last layer itself. A text's vector depends on its batch in the last bits, so the
+ * whole batch is its key in the cache. Images are encoded one by one.
+ */
+public final class HeadVectors implements AutoCloseable {
+  private static final int BATCH = 16;
+
+  private final TextModelConfig config;
+  private final HeadEncoder encoder;
+  private final float[] parameters;
+  private final HeadShape shape;
+  private final float[] head;
+  private final VectorCache cache;
+
+  /** Serves one task. The engine stays open when this is closed. */
+  public HeadVectors(TextModelConfig config, HeadEncoder encoder, float[] parameters) {
+    LastLayer last = LastLayer.of(config).orElseThrow();
+    this.config = config;
+    this.encoder = encoder;
+    this.parameters = parameters;
+    this.shape = last.shape();
+    this.head = last.read(parameters);
+    long below =
+        FloatFile.checksum(0, parameters, 0, last.first())
+            + FloatFile.checksum(
+                last.end(), parameters, last.end(), parameters.length - last.end());
+    this.cache = VectorCache.of(List.of(config, encoder.arithmetic(), below), shape.width());
+  }
+
+  /**
+   * Returns a site's answer in an exchange.
+   *
+   * @param progress is told how many examples are done, and may leave by exception
+   */
+  public HeadSums sums(
+      ExampleSource data, ClassWeights weights, boolean census, LongConsumer progress) {
+    HeadSums sums = new HeadSums(shape, census);
+    add(data.training(0, 0), weights, sums::addTraining, progress);
+    add(
+        data.heldOut(),
+        weights,
+        sums::addValidation,
+        done -> progress.accept(data.trainingCount() + done));
+    return sums;
+  }
+
+  private interface Adder {
+    void add(float[] head, float[] vector, float[] targets, double weight);
+  }
+
+  private void add(Examples examples, ClassWeights weights, Adder sums, LongConsumer progress) {
+    TokenBatch batch = TokenBatch.of(config, BATCH);
+    for (int first = 0; first < examples.count(); first += BATCH) {
+      batch.clear();
+      for (int i = 0; i < BATCH && first + i < examples.count(); i++) {
+        examples.fill(first + i, batch, i);
+      }
+      vectors(
+          batch,
+          (vector, slot) ->
+              sums.add(head, vector, targets(batch, slot), weights.ofLoss(batch.target(slot))));
+      progress.accept(Math.min(examples.count(), first + BATCH));
+    }
+  }
+
+  private float[] targets(TokenBatch batch, int slot) {
+    float[] targets = new float[shape.outputs()];
+    for (int i = 0; i < targets.length; i++) {
+      targets[i] =
+          config.head().realTargets() ? batch.value(slot, i) : i == batch.target(slot) ? 1 : 0;
+    }
+    return targets;
+  }
+
+  /** Gives the logits of each slot that has a target, with that slot. */
+  public void logitsAtTargets(TokenBatch batch, ObjIntConsumer<float[]> each) {
+    vectors(
+        batch,
+        (vector, slot) -> {
+          double[] exact = shape.logits(head, vector);
+          float[] logits = new float[exact.length];
+          for (int i = 0; i < logits.length; i++) {
+            logits[i] = (float) exact[i];
+          }
+          each.accept(logits, slot);
+        });
+  }
+
+  private void vectors(TokenBatch batch, ObjIntConsumer<float[]> each) {
+    int rowsOfSlot = batch.rows() / batch.slots();
+    int[] slots =
+        IntStream.range(0, batch.slots())
+            .filter(
+                slot ->
+                    batch.target(slot) != TokenBatch.NO_TARGET && batch.present(slot * rowsOfSlot))
+            .toArray();
+    if (VisionRules.of(config).isPresent()) {
+      IntStream.of(slots).forEach(slot -> each.accept(ofImage(batch, slot), slot));
+      return;
+    }
+    ByteBuffer digest = digest(batch, slots);
+    List<float[]> encoded = new ArrayList<>();
+    for (int i = 0; i < slots.length; i++) {
+      int index = i;
+      Supplier<float[]> encode =
+          () -> {
+            if (encoded.isEmpty()) {
+              encoded.addAll(encoder.vectors(parameters, batch, shape.width()));
+            }
+            return encoded.get(index);
+          };
+      each.accept(
+          cache.get(new VectorCache.Key(digest.getLong(0), digest.getLong(Long.BYTES) + i), encode),
+          slots[i]);
+    }
+  }
+
+  private float[] ofImage(TokenBatch batch, int sequence) {
+    BatchImage image =
+        Objects.requireNonNullElse(batch.image(sequence).original(), batch.image(sequence));
+    return cache.get(
+        new VectorCache.Key(0, Objects.requireNonNull(image.identity())),
+        () -> {
+          TokenBatch one = TokenBatch.of(config, 1);
+          one.setImage(0, image);
+          one.setLabel(0, 0);
+          return encoder.vectors(parameters, one, shape.width()).get(0);
+        });
+  }
+
+  private static ByteBuffer digest(TokenBatch batch, int[] slots) {
+    MessageDigest sha256 = Sha256.begin();
+    ByteBuffer bytes = ByteBuffer.allocate(3 * Integer.BYTES);
+    for (int row = 0; row < batch.rows(); row++) {
+      if (batch.present(row)) {
+        sha256.update(
+            bytes.clear().putInt(row).putInt(batch.input(row)).putInt(batch.type(row)).flip());
+      }
+    }
+    for (int slot : slots) {
+      sha256.update(bytes.clear().putInt(~slot).flip());
+    }
+    return ByteBuffer.wrap(sha256.digest());
+  }
+
+  @Override
+  public void close() {
+    cache.close();
+  }
+}

@@ -1,0 +1,56 @@
+package io.tributary.training.frozen;
+
+import io.tributary.common.head.HeadShape;
+import io.tributary.common.head.LastLayer;
+import io.tributary.common.model.TextModelConfig;
+import io.tributary.training.engine.TokenBatch;
+import io.tributary.training.examples.Examples;
+import java.util.BitSet;
+import java.util.stream.IntStream;
+
+/**
+ * Limits a frozen softmax to the classes that a site has. Otherwise its adapters would learn that
+ * the other sites' classes never occur.
+ */
+public final class OwnClasses {
+  /** No logit makes up for this bias. */
+  private static final float NEVER = -1e4f;
+
+  private final LastLayer last;
+  private final BitSet present = new BitSet();
+
+  public OwnClasses(TextModelConfig config, Examples examples) {
+    this.last = LastLayer.of(config).orElseThrow();
+    TokenBatch one = TokenBatch.of(config, 1);
+    for (int i = 0;
+        isSoftmax() && i < examples.count() && present.cardinality() < last.shape().outputs();
+        i++) {
+      one.clear();
+      examples.fill(i, one, 0);
+      IntStream.range(0, one.slots())
+          .map(one::target)
+          .filter(target -> target >= 0)
+          .forEach(present::set);
+    }
+  }
+
+  private boolean isSoftmax() {
+    return last.shape().loss() == HeadShape.Loss.SOFTMAX;
+  }
+
+  /** Whether the site has nothing to tell apart. Its records then count in the head alone. */
+  public boolean isOnlyOne() {
+    return isSoftmax() && present.cardinality() < 2;
+  }
+
+  /** Returns a copy of the parameters to train from. A head without a bias keeps all classes. */
+  public float[] limit(float[] parameters) {
+    float[] head = last.read(parameters);
+    for (int output = 0; isSoftmax() && output < last.shape().outputs(); output++) {
+      if (!present.get(output)) {
+        head[last.shape().bias(output)] = NEVER;
+      }
+    }
+    return last.with(parameters, head);
+  }
+}
