@@ -1,6 +1,7 @@
 package io.tributary.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -10,6 +11,7 @@ import io.tributary.common.algorithm.ServerRules;
 import io.tributary.common.base.Submission;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.FeedForwardRules;
 import io.tributary.common.model.HeadRules;
@@ -27,6 +29,7 @@ import io.tributary.training.jobs.JobChanges;
 import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.jobs.StoredJobs;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -87,7 +90,7 @@ class FineTuningDefaultsTest {
   @Test
   @Tag("slow")
   void aClassifiersSitePassesOverItsDataOnceARoundWhateverItsSize() throws IOException {
-    JobSpec job = job("", CLASSES + ", local: {batch-size: 25}");
+    JobSpec job = job("", CLASSES + ", local: {batch-size: 25, head: trained}");
     assertThat(TrainingEngine.stepCount(1_000_000, TunedDefaults.atSite(job, 1_000_000)))
         .isEqualTo(40_000);
     String byDefault = simulated("default");
@@ -106,7 +109,7 @@ class FineTuningDefaultsTest {
 
   @Test
   void momentumGoesWithSecureAggregationAndYieldsToEveryOtherAlgorithm() throws IOException {
-    assertThat(job("", CLASSES + ", privacy: {masked: true}").server())
+    assertThat(job("", CLASSES + ", privacy: {masked: true}, local: {head: trained}").server())
         .isEqualTo(TunedDefaults.SERVER);
     for (String name : List.of("scaffold", "fednova", "feddyn", "ditto", "q-fedavg", "fedbuff")) {
       assertThat(
@@ -297,5 +300,37 @@ class FineTuningDefaultsTest {
             job("", CLASSES), List.of(), Map.of("privacy", DP_SGD.substring("privacy: ".length())));
     assertThat(clone.local().steps()).isEqualTo(10);
     assertThat(clone.keep()).isNull();
+  }
+
+  @Test
+  void aNewHeadIsSolvedUnlessTheJobStatesWhatOnlyTrainingFollows() throws IOException {
+    for (String keys :
+        List.of(
+            CLASSES,
+            "objective: regression",
+            CLASSES + ", objective: multi-label",
+            CLASSES + ", privacy: {masked: true}",
+            CLASSES + ", local: {steps: 3, head: solved}")) {
+      assertThat(Exchanges.areIn(job("", keys))).as(keys).isTrue();
+    }
+    for (String keys :
+        List.of(
+            DP_SGD,
+            "local: {steps: 3}",
+            "local: {head: trained}",
+            "aggregation: {rule: median}",
+            "aggregation: {max-share: 0.5}",
+            "update: {clipping-norm: 1}",
+            "server: {optimizer: momentum}")) {
+      assertThat(new String(job("", CLASSES + ", " + keys).toJson(), StandardCharsets.UTF_8))
+          .as(keys)
+          .doesNotContain("solved", "\"trained\"");
+    }
+  }
+
+  @Test
+  void aSolvedHeadIsRefusedBesideDpSgd() {
+    assertThatThrownBy(() -> job("", CLASSES + ", local: {head: solved}, " + DP_SGD))
+        .hasMessageContaining("local.head is solved, which needs");
   }
 }
