@@ -256,7 +256,8 @@ class FineTuningDefaultsTest {
   @Test
   void aJobKeepsItsBestRoundWhereTheLossCanTell() throws IOException {
     assertThat(job("", CLASSES).keep()).isEqualTo(JobSpec.Keep.BEST);
-    for (String keys : List.of(DP_SGD, "keep: last", "local: {class-weights: {bad: 9}}")) {
+    for (String keys :
+        List.of(DP_SGD, "keep: last", "evaluate: {on: test}", "local: {class-weights: {bad: 9}}")) {
       assertThat(job("", CLASSES + ", " + keys).keep()).isNotEqualTo(JobSpec.Keep.BEST);
     }
   }
@@ -283,6 +284,13 @@ class FineTuningDefaultsTest {
         .contains(Kinds.with(oldest, "rounds", 7));
     assertThat(StoredJobs.withFallbacks(file, job("pooling: mean", CLASSES)).choices())
         .allMatch(job -> job.model().head().poolsDirectly());
+  }
+
+  @Test
+  void aCloneKeepsAStatedBestRound() throws IOException {
+    JobSpec job = job("", CLASSES + ", keep: best, local: {class-weights: {bad: 9}}");
+    assertThat(JobChanges.apply(job, List.of(), Map.of("rounds", "2")).keep())
+        .isEqualTo(JobSpec.Keep.BEST);
   }
 
   @Test

@@ -267,6 +267,6 @@ class ImageDataTest {
     assertThat(job(0, "head-only", "").local())
         .isEqualTo(job(0, "head-only", ", augment: false").local());
     assertThat(job(0, "head-only", "").local().steps()).isEqualTo(60);
-    assertThat(job(0, "head-only", ", augment: true").local().steps()).isEqualTo(10);
+    assertThat(job(0, "head-only", ", augment: true").local().epochs()).isOne();
   }
 }

@@ -115,9 +115,11 @@ public final class TunedDefaults {
 
   /**
    * Sites keep only their newest personal values, and the validation loss ignores class weights.
+   * Choosing a round by test data would flatter the test score.
    */
   public static boolean canKeepBest(ObjectNode job) {
     return !job.path("model").hasNonNull("personal")
+        && !job.at("/evaluate/on").asText().equals("test")
         && !job.path("local").hasNonNull("class-weights")
         && !job.at("/algorithm/name").asText().equals("ditto");
   }

@@ -14,6 +14,7 @@ import io.tributary.common.wire.v1.TaskOutcome;
 import io.tributary.common.wire.v1.TaskProgress;
 import io.tributary.common.wire.v1.UploadCommit;
 import io.tributary.common.wire.v1.UploadStatus;
+import io.tributary.coordinator.round.HeldOutLoss;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -433,7 +434,16 @@ class JobRunnerTest {
     world.connect(reporting(world, "one", 250, 100));
     world.connect(reporting(world, "two", 250, 100));
     world.connect(reporting(world, "liar", 0, 1L << 40));
-    assertThat(world.play().heldOutLossFinal()).isEqualTo(500.0 / 300);
+    assertThat(world.play().heldOutLossFinal())
+        .as("the shown loss")
+        .isEqualTo(500.0 / (200 + (1L << 40)));
+    List<HeldOutLoss> reports =
+        world.records().get(1).heldOut().sites().stream()
+            .map(site -> new HeldOutLoss(site.loss() * site.exampleCount(), site.exampleCount()))
+            .toList();
+    assertThat(HeldOutLoss.together(reports, World.job(1, World.rules(4, 3, 1))).loss())
+        .as("the loss that chooses the best round")
+        .isEqualTo(500.0 / 300);
   }
 
   @Test

@@ -45,6 +45,7 @@ public final class JobChanges {
    */
   public static JobSpec apply(JobSpec job, List<String> unset, Map<String, String> set) {
     ObjectNode tree = ConfigReader.readJson(job.toJson(), ObjectNode.class, "the job");
+    boolean keepMayBeDefault = TunedDefaults.canKeepBest(tree) && !set.containsKey("keep");
     for (String key : unset) {
       String[] path = path("--unset", key);
       ObjectNode parent = parent(tree, path, null);
@@ -55,7 +56,7 @@ public final class JobChanges {
     }
     change(tree, "--set", set);
     if (TunedDefaults.followsData(job)) {
-      yieldDefaults(tree, set.keySet());
+      yieldDefaults(tree, set.keySet(), keepMayBeDefault);
     }
     if (set.containsKey("sites") && !set.containsKey("round") && !set.containsKey("round.cohort")) {
       followSites(job, tree, set.containsKey("round.quorum"));
@@ -99,9 +100,9 @@ public final class JobChanges {
   }
 
   /** A stored job states its defaults too. They give way to changes that do not go with them. */
-  private static void yieldDefaults(ObjectNode clone, Set<String> set) {
+  private static void yieldDefaults(ObjectNode clone, Set<String> set, boolean keepMayBeDefault) {
     boolean noisy = clone.at("/privacy/protect").asText().equals("record");
-    if (!set.contains("keep") && (noisy || !TunedDefaults.canKeepBest(clone))) {
+    if (keepMayBeDefault && (noisy || !TunedDefaults.canKeepBest(clone))) {
       clone.remove("keep");
     }
     boolean steps = set.contains("local.steps");
