@@ -53,7 +53,7 @@ class CompareTest extends ExampleFederation {
 
   @ParameterizedTest
   @EnumSource(names = {"CLASSES", "ENTITIES", "PLAIN", "CHAT"})
-  void theFederationScoresAsItsSitesReportedAndASiteAloneAsAFederationOfOne(TinyTask task)
+  void theFederationScoresAsItsSitesReportedAndASiteAloneNoWorseThanAFederationOfOne(TinyTask task)
       throws IOException {
     task.write(new Workspace(directory), "");
     JsonNode run = json(SIMULATE + "~sites --compare");
@@ -62,13 +62,78 @@ class CompareTest extends ExampleFederation {
     if (run.has("scores")) {
       assertSame(compared.path("federated").path(task.score), run.path("scores").path(task.score));
     }
-    assertSame(
-        compared.at("/alone/north/onOwnRecords/loss"),
-        northAsAFederation("sites/north.jsonl").path("finalLoss"));
-    assertThat(
-            Stream.of("/federated", "/pooled", "/alone/south")
-                .map(model -> compared.at(model + "/examples").asInt()))
-        .containsExactly(240, 240, 120);
+    assertThat(compared.at("/alone/north/onOwnRecords/loss").asDouble())
+        .isPositive()
+        .isLessThan(northAsAFederation("sites/north.jsonl").path("finalLoss").asDouble() + 1e-3);
+    assertThat(compared.at("/federated/examples").asInt()).isEqualTo(240);
+    // A baseline reads whole rounds, until it has taken 200 steps.
+    assertThat(compared.at("/pooled/examples").asInt())
+        .isBetween(120, 960)
+        .matches(read -> read % 120 == 0);
+    assertThat(compared.at("/alone/south/examples").asInt())
+        .isBetween(60, 840)
+        .matches(read -> read % 60 == 0);
+  }
+
+  /** Averaging two updates has less noise than one, and momentum takes longer steps. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "local: {steps: 20, learning-rate: 0.001}, server: {optimizer: momentum}",
+        "local: {steps: 20, learning-rate: 0.001}, server: {optimizer: adam, learning-rate: 0.1}",
+        "local: {steps: 30, batch-size: 2, learning-rate: 0.3}"
+      })
+  void aTableGainsNothingFromCopiesOfItself(String keys) throws IOException {
+    assertNoGain(threeCopies(keys));
+  }
+
+  @Test
+  void aSiteThatLacksAClassGainsFromJoining() throws IOException {
+    String command = threeCopies("local: {steps: 20, learning-rate: 0.1}");
+    new Workspace(directory).write("sites/west.csv", noisyRows(3, 200).replaceAll(".*,b\n", ""));
+    assertThat(json(command).at("/comparison/onTest/alone/west").findValuesAsText("verdict"))
+        .containsExactly("better", "better");
+  }
+
+  /** Writes the sites and a job with these keys, and returns the command that compares them. */
+  private String threeCopies(String keys) throws IOException {
+    Workspace here = new Workspace(directory);
+    for (String site : List.of("north", "south", "west")) {
+      here.write("sites/" + site + ".csv", noisyRows(1, 600));
+    }
+    here.write("test.csv", noisyRows(2, 600));
+    here.write(
+        "job.yaml",
+        "{name: a, rounds: 8, %s, model: {preset: logistic-regression}, round: {cohort: 3}, data: {features: [{name: x, kind: number, range: [-5, 5]}], label: {name: label, classes: [a, b]}}}"
+            .formatted(keys));
+    return SIMULATE + "~sites --partition by-file --compare --test ~test.csv";
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"NUMBERS", "CHAT"})
+  void textsGainNothingFromACopyOfThemselves(TinyTask task) throws IOException {
+    Workspace here = new Workspace(directory);
+    task.write(here, "");
+    here.write("sites/south.jsonl", task.records(0, 60));
+    change("job.yaml", "sgd", "momentum");
+    change("job.yaml", "0.03", "0.003");
+    assertNoGain(SIMULATE + "~sites --compare --test ~test.jsonl");
+  }
+
+  private void assertNoGain(String command) throws IOException {
+    JsonNode onTest = json(command).at("/comparison/onTest");
+    assertThat(onTest.findValuesAsText("verdict"))
+        .as("%s", onTest)
+        .isNotEmpty()
+        .doesNotContain("better");
+  }
+
+  private static String noisyRows(long seed, int count) {
+    SplittableRandom random = new SplittableRandom(seed);
+    return Stream.generate(random::nextGaussian)
+        .limit(count)
+        .map(x -> x + (2 * x > random.nextGaussian() ? ",a\n" : ",b\n"))
+        .collect(Collectors.joining("", "x,label\n", ""));
   }
 
   @ParameterizedTest
@@ -241,7 +306,11 @@ class CompareTest extends ExampleFederation {
     JsonNode compared = json(SIMULATE + "~north.csv --sites 2 --compare").path("comparison");
     long training = 300 - compared.path("records").asLong();
     assertThat(compared.at("/federated/examples").asLong()).isEqualTo(60 * training);
-    assertThat(compared.at("/pooled/examples").asLong()).isLessThan(65 * training);
+    JsonNode alone = compared.at("/alone/site-01");
+    long round = 20 * (150 - alone.at("/onOwnRecords/records").asLong());
+    assertThat(alone.path("examples").asLong())
+        .isBetween(round, 12 * round)
+        .matches(read -> read % round == 0);
   }
 
   @Test

@@ -1,8 +1,6 @@
 package io.tributary.client.scoring;
 
-import io.tributary.client.train.TrainingTask;
 import io.tributary.client.train.internal.data.ScoringSet;
-import io.tributary.client.train.internal.data.Split;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
@@ -16,34 +14,49 @@ import io.tributary.common.tls.SiteName;
 import io.tributary.common.usage.Require;
 import io.tributary.training.TrainingDivergedException;
 import io.tributary.training.TrainingEngine;
-import io.tributary.training.scoring.ScoredExample;
 import io.tributary.training.scoring.ScoredRecords;
 import io.tributary.training.scoring.ScoringProgress;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A job without a federation: one site alone, or all sites' data pooled. It trains with the job's
- * {@code local} settings, and without noise, bounds on updates, server optimizer or algorithm,
- * which only a federation needs.
+ * A job without a federation: one site alone, or all sites' data pooled. It trains without noise,
+ * bounds on updates or algorithm, which only a federation needs.
  */
 public final class Baseline {
+  /** Without this bound, the cost of a comparison would grow with the square of the sites. */
+  private static final int MAX_REPEATS = 4;
+
+  /**
+   * The answers of a baseline's model.
+   *
+   * @param examples how many its training had read
+   * @param scored by the chosen model and then by its rivals, each on all sets; empty if training
+   *     diverged
+   */
+  public record Result(long examples, List<List<ScoredRecords>> scored) {
+    /** Each model's answers to these sets together. The end is exclusive. */
+    public List<ScoredRecords> on(int from, int to) {
+      return scored.stream().map(sets -> ScoredRecords.join(sets.subList(from, to))).toList();
+    }
+  }
+
   private final JobSpec job;
   private final SiteName name;
   private final List<SiteSplit> sites;
-  private final Split training;
+  private final int repeats;
   private final List<LocalTraining> rounds;
 
-  private Baseline(JobSpec job, SiteName name, List<SiteSplit> sites, List<LocalTraining> rounds) {
+  private Baseline(
+      JobSpec job, SiteName name, List<SiteSplit> sites, List<LocalTraining> rounds, int repeats) {
     this.job = job;
     this.name = name;
     this.sites = sites;
     this.rounds = rounds;
-    this.training = Split.pooled(sites.stream().map(site -> site.training).toList());
+    this.repeats = repeats;
   }
 
   /** Refuses a job that has no baselines. */
@@ -62,9 +75,17 @@ public final class Baseline {
         "data.held-out-share is 0, but a comparison needs validation records: state 0.01 to 0.5");
   }
 
-  /** The site takes the steps that it takes in the federation, in each of so many rounds. */
+  /**
+   * The site takes the steps that it takes in the federation, in each of so many rounds. It may
+   * repeat them for the other sites of a round.
+   */
   public static Baseline alone(JobSpec job, SiteSplit site, int rounds) {
-    return new Baseline(job, site.site, List.of(site), Collections.nCopies(rounds, site.local));
+    return new Baseline(
+        job,
+        site.site,
+        List.of(site),
+        Collections.nCopies(rounds, site.local),
+        Math.min(MAX_REPEATS, job.round().cohort()));
   }
 
   /** Each round reads so many examples, rounded up to whole batches. */
@@ -79,7 +100,8 @@ public final class Baseline {
                 examples ->
                     local.withSteps(
                         Math.toIntExact((examples + local.batchSize() - 1) / local.batchSize())))
-            .toList());
+            .toList(),
+        1);
   }
 
   /** Refuses a directory that does not hold the job's {@code model.initial-weights}. */
@@ -123,74 +145,34 @@ public final class Baseline {
     return weights;
   }
 
-  /** The examples in all its batches. */
-  public long examples() {
-    return rounds.stream()
-        .mapToLong(local -> TrainingEngine.examplesRead(training.trainingCount(), local))
-        .sum();
-  }
-
-  /** Trains, and scores the model on each of these sets. Empty if training diverges. */
-  public List<ScoredRecords> run(
+  /** Trains as well as {@link BaselineTraining} can, and scores the model on each of these sets. */
+  public Result run(
       TrainingEngine engine, float[] first, List<ScoringSet> scoredOn, ScoringProgress progress) {
+    List<Checkpoint> best = training(engine, progress).best(first, repeats);
     try {
-      return score(engine, train(engine, first, progress), scoredOn, progress);
+      return new Result(
+          best.isEmpty() ? 0 : best.get(0).examples(),
+          best.stream()
+              .map(
+                  each ->
+                      scoredOn.stream()
+                          .map(set -> set.score(engine, each.weights(), progress))
+                          .toList())
+              .toList());
     } catch (TrainingDivergedException e) {
-      return List.of();
+      return new Result(0, List.of());
     }
   }
 
-  private static List<ScoredRecords> score(
-      TrainingEngine engine, float[] weights, List<ScoringSet> on, ScoringProgress progress) {
-    return on.stream().map(set -> set.score(engine, weights, progress)).toList();
-  }
-
-  /** Returns the weights after the last round, or after the best if the job keeps that. */
+  /**
+   * Trains only the job's rounds. Returns the weights after the last, or after the best if the job
+   * keeps that.
+   */
   public float[] train(TrainingEngine engine, float[] first, ScoringProgress progress) {
-    boolean keepsBest = job.keep() == JobSpec.Keep.BEST;
-    long total =
-        rounds.stream()
-            .mapToLong(local -> TrainingEngine.stepCount(training.trainingCount(), local))
-            .sum();
-    AtomicLong done = new AtomicLong();
-    float[] weights = first;
-    float[] best = first;
-    double bestLoss =
-        keepsBest && startsTrained() ? loss(engine, first, progress) : Double.POSITIVE_INFINITY;
-    for (int round = 1; round <= rounds.size(); round++) {
-      weights =
-          training
-              .train(
-                  engine,
-                  new TrainingTask(job, round, name, weights),
-                  rounds.get(round - 1),
-                  (step, steps, loss) -> progress.at("step", done.incrementAndGet(), total),
-                  () -> {})
-              .parameters();
-      if (keepsBest && job.evaluates(round)) {
-        double loss = loss(engine, weights, progress);
-        if (loss < bestLoss) {
-          bestLoss = loss;
-          best = weights;
-        }
-      }
-    }
-    return Double.isFinite(bestLoss) ? best : weights;
+    return training(engine, progress).plain(first);
   }
 
-  /** As in a federation, random first weights are never the best. */
-  private boolean startsTrained() {
-    return job.model().initialWeights() != null
-        || (job.model().base() != null
-            && (job.model().textConfig().head().languageModel()
-                || job.model().base().classifier()));
-  }
-
-  private double loss(TrainingEngine engine, float[] weights, ScoringProgress progress) {
-    return ScoredRecords.join(
-            score(engine, weights, sites.stream().map(SiteSplit::validation).toList(), progress))
-        .examples()
-        .mapToDouble(ScoredExample::loss)
-        .sum();
+  private BaselineTraining training(TrainingEngine engine, ScoringProgress progress) {
+    return new BaselineTraining(job, name, sites, rounds, engine, progress);
   }
 }

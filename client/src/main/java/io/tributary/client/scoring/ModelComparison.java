@@ -1,6 +1,6 @@
 package io.tributary.client.scoring;
 
-import io.tributary.common.algorithm.ServerRules;
+import io.tributary.common.algorithm.Custom;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.page.ForestPlot;
 import io.tributary.common.page.Sheet;
@@ -18,6 +18,7 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -213,25 +214,34 @@ public record ModelComparison(
     lines.add(
         records < Bootstrap.MIN_RECORDS
             ? "An interval needs at least %d records.".formatted(Bootstrap.MIN_RECORDS)
-            : "The intervals cover the choice of these records, and not that of the seed. A difference is beyond chance if its interval excludes 0 and p is below 0.05.");
-    if (pooled != null && alone.size() > 2 && !job.protectsRecords()) {
-      lines.add(
-          "Every record counts alike here. The job's own validation loss may differ, since it bounds each site's weight.");
-    }
+            : "The intervals cover the choice of these records and of a baseline's checkpoint, and not that of the seed. A difference is beyond chance if its interval excludes 0 and p is below 0.05.");
     if (job.protectsRecords()) {
       lines.add(
           "Only the federation trained with DP-SGD. These scores have no noise, unlike the job's own validation loss, so epsilon does not cover them.");
     }
-    if (!job.server().equals(ServerRules.DEFAULT) || job.algorithm() != null) {
-      lines.add("Only the federation used the job's server optimizer and algorithm.");
+    if (job.algorithm() != null) {
+      lines.add("Only the federation used the job's algorithm.");
     }
-    if (job.keep() == JobSpec.Keep.BEST) {
+    if (job.server().optimizer() instanceof Custom) {
+      lines.add("Only the federation used your server step.");
+    }
+    lines.add(
+        "Each baseline chose how long to train by its own validation records, which flatters its scores on them. The federation kept its %s."
+            .formatted(
+                job.keep() != JobSpec.Keep.BEST
+                    ? "last round"
+                    : job.evaluatesOnTest() ? "best round by the test set" : "best round"));
+    if (losesToALoneSite() || (onTest != null && onTest.losesToALoneSite())) {
       lines.add(
-          job.evaluatesOnTest()
-              ? "The federation kept its best round by the test set, and each other run by its own validation records, which flatters their scores there."
-              : "Each run kept its best round by its own validation records, which flatters its scores on them.");
+          "A site alone may take more steps than it does in the job. Where it beats the federation, the job may need more rounds or steps.");
     }
     return lines;
+  }
+
+  private boolean losesToALoneSite() {
+    return Stream.concat(alone.values().stream(), onOwnRecords.values().stream())
+        .flatMap(model -> model.differences().values().stream())
+        .anyMatch(difference -> difference.verdict() == Difference.Verdict.WORSE);
   }
 
   private static String sentence(Metric metric, ComparedModel model, String name) {

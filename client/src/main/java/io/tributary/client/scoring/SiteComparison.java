@@ -57,7 +57,9 @@ public final class SiteComparison {
               SiteSplit.of(ReceiptAudit.of(site).site(), job, data, () -> secret(site));
           ScoredRecords scored =
               split.validation().score(engine, federated, progress.of("federated"));
-          Baseline alone = Baseline.alone(job, split, finished.rounds());
+          Baseline.Result alone =
+              Baseline.alone(job, split, finished.rounds())
+                  .run(engine, first, List.of(split.validation()), progress.of("alone"));
           return new ModelComparison(
               job,
               scored.records().size(),
@@ -67,11 +69,7 @@ public final class SiteComparison {
               new TreeMap<>(
                   Map.of(
                       split.site().value(),
-                      ComparedModel.baseline(
-                          alone.examples(),
-                          alone.run(
-                              engine, first, List.of(split.validation()), progress.of("alone")),
-                          scored))),
+                      ComparedModel.baseline(alone.examples(), alone.on(0, 1), scored))),
               new TreeMap<>(),
               null);
         });

@@ -134,11 +134,7 @@ public final class BaselineRuns {
             0,
             engine ->
                 compared(
-                    together,
-                    together.run(engine, first, sets, progress.of("pooled")),
-                    null,
-                    bySite,
-                    test));
+                    together.run(engine, first, sets, progress.of("pooled")), null, bySite, test));
     List<WorkerPool.Piece<Run>> runs = new ArrayList<>();
     for (SiteSplit site : sites) {
       int index = runs.size();
@@ -149,11 +145,7 @@ public final class BaselineRuns {
               index + 1,
               engine ->
                   compared(
-                      alone,
-                      alone.run(engine, first, sets, progress.of(name)),
-                      index,
-                      bySite,
-                      test)));
+                      alone.run(engine, first, sets, progress.of(name)), index, bySite, test)));
     }
     Run pooled = WorkerPool.resultOf(pooling);
     ModelComparison onTest =
@@ -187,33 +179,35 @@ public final class BaselineRuns {
         onTest.alone().put(name, Objects.requireNonNull(run.onTest()));
       }
     }
+    ComparedModel.adjustForMany(comparison.alone());
+    ComparedModel.adjustForMany(comparison.onOwnRecords());
+    if (onTest != null) {
+      ComparedModel.adjustForMany(onTest.alone());
+    }
     return comparison;
   }
 
   /**
    * Compares one run with the federation.
    *
-   * @param scored on each site's validation set, and then on the test set
+   * @param run scored on each site's validation set, and then on the test set
    * @param site the index of the site that trained alone; null for the pooled run
    */
   private Run compared(
-      Baseline run,
-      List<ScoredRecords> scored,
+      Baseline.Result run,
       @Nullable Integer site,
       List<ScoredRecords> federated,
       @Nullable Test test) {
     long examples = run.examples();
     return new Run(
-        ComparedModel.baseline(
-            examples, scored.stream().limit(sites.size()).toList(), ScoredRecords.join(federated)),
+        ComparedModel.baseline(examples, run.on(0, sites.size()), ScoredRecords.join(federated)),
         site == null
             ? null
-            : ComparedModel.baseline(
-                examples, scored.stream().skip(site).limit(1).toList(), federated.get(site)),
+            : ComparedModel.baseline(examples, run.on(site, site + 1), federated.get(site)),
         test == null
             ? null
             : ComparedModel.baseline(
-                examples, scored.stream().skip(sites.size()).toList(), test.federated()));
+                examples, run.on(sites.size(), sites.size() + 1), test.federated()));
   }
 
   /** Null if the loss is not finite, as the simulation's line on the test set then shows. */
