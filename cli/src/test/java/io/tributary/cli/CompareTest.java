@@ -120,6 +120,22 @@ class CompareTest extends ExampleFederation {
     assertNoGain(SIMULATE + "~sites --compare --test ~test.jsonl");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"head-only", "lora"})
+  void aBaselineSolvesItsHeadAsTheFederationDoes(String tuning) throws IOException {
+    Workspace here = new Workspace(directory);
+    TinyTask.NUMBERS.write(here, "");
+    Files.delete(directory.resolve("sites/south.jsonl"));
+    here.write(
+        "job.yaml",
+        "{name: a, rounds: 2, objective: regression, data: {label: {mean: 5, deviation: 4}}, model: {from: tiny, context-length: 32, tuning: {kind: %s}}, local: {head: solved}}"
+            .formatted(tuning));
+    JsonNode compared = json(SIMULATE + "~sites --compare").path("comparison");
+    assertSame(compared.at("/alone/north/loss"), compared.at("/federated/loss"));
+    assertThat(compared.at("/federated/examples").asInt())
+        .isEqualTo((tuning.equals("lora") ? 2 : 1) * (60 - compared.path("records").asInt()));
+  }
+
   private void assertNoGain(String command) throws IOException {
     JsonNode onTest = json(command).at("/comparison/onTest");
     assertThat(onTest.findValuesAsText("verdict"))

@@ -5,10 +5,15 @@ import io.tributary.client.train.internal.data.Split;
 import io.tributary.common.algorithm.Custom;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.ServerRules;
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.head.HeadSolver;
+import io.tributary.common.head.HeadSums;
+import io.tributary.common.head.LastLayer;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.tls.SiteName;
 import io.tributary.training.TrainingDivergedException;
 import io.tributary.training.TrainingEngine;
+import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.scoring.ScoredExample;
 import io.tributary.training.scoring.ScoringProgress;
 import java.util.List;
@@ -72,6 +77,9 @@ final class BaselineTraining {
    * @param repeats how often the longer run takes each round
    */
   List<Checkpoint> best(float[] first, int repeats) {
+    if (Exchanges.areIn(job)) {
+      return solved(first);
+    }
     Checkpoint usual;
     try {
       Run run = new Run(first, server(), 1, "step");
@@ -91,6 +99,10 @@ final class BaselineTraining {
     if (enough > 1) {
       explore(new Run(first, server, enough, "longer run, step"));
     }
+    return withRivals(usual);
+  }
+
+  private List<Checkpoint> withRivals(@Nullable Checkpoint usual) {
     Checkpoint chosen =
         usual == null || (lowest != null && lowest.beats(usual, 1)) ? lowest : usual;
     return chosen == null
@@ -100,6 +112,43 @@ final class BaselineTraining {
             .distinct()
             .filter(each -> !chosen.beats(each, 2))
             .toList();
+  }
+
+  /** Solves the head, trains the adapters, and solves it again. Longer training is not tried. */
+  private List<Checkpoint> solved(float[] first) {
+    HeadSolver solver = new HeadSolver(Exchanges.layer(job).shape());
+    try {
+      Run run = new Run(solve(solver, first), ServerRules.DEFAULT, 1, "step");
+      validate(run.weights, training.trainingCount());
+      if (Exchanges.areAllOf(job)) {
+        return withRivals(null);
+      }
+      asInJob(run, Run::isAtCheckpoint);
+      Checkpoint last = validate(solve(solver, run.weights), run.examples);
+      return withRivals(job.keep() == JobSpec.Keep.BEST ? lowest : last);
+    } catch (TrainingDivergedException e) {
+      return withRivals(null);
+    }
+  }
+
+  private float[] solve(HeadSolver solver, float[] weights) {
+    LastLayer layer = Exchanges.layer(job);
+    ExampleSource examples = ((Split.OfSequences) training).examples();
+    float[] solved =
+        solver.solve(
+            layer.read(weights),
+            (head, census) -> {
+              long[] sums =
+                  engine
+                      .use(job)
+                      .headSums(
+                          layer.with(weights, head),
+                          examples,
+                          census,
+                          done -> progress.at("solving the head", 0, 0));
+              return HeadSums.read(layer.shape(), census, sums);
+            });
+    return layer.with(weights, solved);
   }
 
   /** The job's rounds and nothing more, without a server optimizer. */

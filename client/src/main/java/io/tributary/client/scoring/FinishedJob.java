@@ -91,8 +91,9 @@ public record FinishedJob(JobSpec job, ModelDirectory model, int rounds, Instant
                         "%s the job that the signed log of %s names: ask the operator for the job as its report prints it, and name that file by --job"
                             .formatted(
                                 stated == null ? "this site has not kept" : "--job is not", name)));
-    return new FinishedJob(
-        job, new ModelDirectory(model), log.size() - 1, log.get(0).publishedAt());
+    // The log of a solved head also has an entry for each exchange.
+    int rounds = Math.min(job.rounds(), log.size() - 1);
+    return new FinishedJob(job, new ModelDirectory(model), rounds, log.get(0).publishedAt());
   }
 
   private static List<LogEntry> log(SiteConfig site, SiteHome home, String run) {

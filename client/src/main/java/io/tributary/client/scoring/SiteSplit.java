@@ -75,6 +75,10 @@ public final class SiteSplit {
     return validation;
   }
 
+  public int trainingCount() {
+    return training.trainingCount();
+  }
+
   public long examplesPerRound() {
     return TrainingEngine.examplesRead(training.trainingCount(), local);
   }

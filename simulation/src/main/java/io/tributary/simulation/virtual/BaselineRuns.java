@@ -7,6 +7,7 @@ import io.tributary.client.scoring.ComparedModel;
 import io.tributary.client.scoring.ModelComparison;
 import io.tributary.client.scoring.SiteSplit;
 import io.tributary.client.train.internal.data.ScoringSet;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
@@ -108,15 +109,18 @@ public final class BaselineRuns {
 
   private ModelComparison compare(ModelDirectory model, @Nullable ScoringSet testSet)
       throws IOException {
+    // A job that only solves its head encodes each record once.
     List<Long> examples =
-        aggregated.values().stream()
-            .map(
-                names ->
-                    sites.stream()
-                        .filter(site -> names.contains(site.site().value()))
-                        .mapToLong(SiteSplit::examplesPerRound)
-                        .sum())
-            .toList();
+        Exchanges.areAllOf(job)
+            ? List.of(sites.stream().mapToLong(SiteSplit::trainingCount).sum())
+            : aggregated.values().stream()
+                .map(
+                    names ->
+                        sites.stream()
+                            .filter(site -> names.contains(site.site().value()))
+                            .mapToLong(SiteSplit::examplesPerRound)
+                            .sum())
+                .toList();
     List<ScoredRecords> bySite = scoreFederated(model);
     ScoredRecords all = ScoredRecords.join(bySite);
     ComparedModel federated =
