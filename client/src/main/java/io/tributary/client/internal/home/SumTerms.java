@@ -59,14 +59,19 @@ public record SumTerms(
         Exchanges.areIn(job) ? vectorsOf(job).hex() : null);
   }
 
-  /** What decides the vectors of a job's first solve. Adapters start at zero, so they do not. */
+  /**
+   * What decides the vectors of a job's first solve. Adapters start at zero, so they do not, and
+   * neither does a head.
+   */
   public static Digest vectorsOf(JobSpec job) {
     return Digest.sha256(
         ConfigReader.toCanonicalJson(
             List.of(
                 job.seed(),
                 job.model().base().digest(),
-                Objects.toString(job.model().initialWeights(), ""))));
+                Exchanges.areAllOf(job)
+                    ? ""
+                    : Objects.toString(job.model().initialWeights(), ""))));
   }
 
   public SumTerms on(RowSample sample) {
