@@ -6,6 +6,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.tributary.client.internal.analysis.AnalysisHistory;
 import io.tributary.client.internal.analysis.SiteAnalysis;
 import io.tributary.client.internal.consent.PolicyChecks;
+import io.tributary.client.internal.consent.ReviewOpening;
 import io.tributary.client.internal.consent.TrustedSites;
 import io.tributary.client.internal.privacy.Budgets;
 import io.tributary.client.internal.privacy.SpendAccount;
@@ -24,6 +25,7 @@ import io.tributary.common.algorithm.UpdateEncoding;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
@@ -93,6 +95,8 @@ import java.util.stream.Stream;
  * @param modelDigest for {@code policy.models}
  * @param statistics the very answer to a job that asks for them; else null
  * @param analysis the sums of a job with an analysis; else null
+ * @param headSums what leaves to solve the head, or null. If nothing else is trained, there are no
+ *     tensors
  */
 public record UpdateExplanation(
     String site,
@@ -118,7 +122,61 @@ public record UpdateExplanation(
     String jobDigest,
     String modelDigest,
     Statistics statistics,
-    AnalysisExplanation analysis) {
+    AnalysisExplanation analysis,
+    List<String> headSums) {
+  /** Of a job that solves no head. */
+  public UpdateExplanation(
+      String site,
+      String job,
+      String refusal,
+      List<Tensor> tensors,
+      long updateBytes,
+      String encoding,
+      int chunkBytes,
+      long chunks,
+      List<String> transformations,
+      long exampleCount,
+      long weight,
+      long stepsPerRound,
+      String stepsOrigin,
+      List<String> metrics,
+      long evaluationExamples,
+      List<Message> messages,
+      List<String> staysHome,
+      List<String> privacy,
+      List<String> masks,
+      List<String> withheld,
+      String jobDigest,
+      String modelDigest,
+      Statistics statistics,
+      AnalysisExplanation analysis) {
+    this(
+        site,
+        job,
+        refusal,
+        tensors,
+        updateBytes,
+        encoding,
+        chunkBytes,
+        chunks,
+        transformations,
+        exampleCount,
+        weight,
+        stepsPerRound,
+        stepsOrigin,
+        metrics,
+        evaluationExamples,
+        messages,
+        staysHome,
+        privacy,
+        masks,
+        withheld,
+        jobDigest,
+        modelDigest,
+        statistics,
+        analysis,
+        null);
+  }
 
   /** Of a job without an analysis. */
   public UpdateExplanation(
@@ -212,14 +270,17 @@ public record UpdateExplanation(
   /** Fields of this name hold a sentence that this program makes up. */
   private static final List<String> FREE_TEXT = List.of("reason", "refusal");
 
-  private static final List<String> STAYS_HOME =
-      List.of(
-          "the rows of a table, and this site's own names of columns and values",
-          "the texts, and any part, name or path of them",
-          "images, the names of their files, and DICOM tags",
-          "gradients, optimizer state, activations and single losses",
-          "metrics that the job does not declare",
-          "the private key and this site's configuration");
+  private static List<String> staysHome(JobSpec job) {
+    return List.of(
+        "the rows of a table, and this site's own names of columns and values",
+        "the texts, and any part, name or path of them",
+        "images, the names of their files, and DICOM tags",
+        Exchanges.areIn(job)
+            ? "optimizer state; and gradients, activations and losses, except in the sums above"
+            : "gradients, optimizer state, activations and single losses",
+        "metrics that the job does not declare",
+        "the private key and this site's configuration");
+  }
 
   /**
    * Explains a job at the site of a configuration: reads its certificate and its data.
@@ -429,11 +490,13 @@ public record UpdateExplanation(
     UpdateEncoding encoding = job.update().encoding();
     int values = job.updateLayout().trainableCount();
     double bytesPerValue = (double) encoding.byteCount(values) / values;
+    boolean updates = !Exchanges.areAllOf(job);
     return new UpdateExplanation(
         site.value(),
         job.name(),
         refusal,
         job.updateLayout().trainableTensors().stream()
+            .filter(any -> updates)
             .map(
                 t ->
                     new Tensor(
@@ -443,11 +506,11 @@ public record UpdateExplanation(
                             ? (long) t.size() * MaskFormat.VALUE_BYTES
                             : Math.round(t.size() * bytesPerValue)))
             .toList(),
-        job.updateBytes(),
+        updates ? job.updateBytes() : 0,
         job.masksUpdates() ? "as a masked whole number of 40 bits" : encoding.describe(),
         terms.chunkBytes(),
-        (job.updateBytes() - 1) / terms.chunkBytes() + 1,
-        terms.transformations(),
+        updates ? (job.updateBytes() - 1) / terms.chunkBytes() + 1 : 0,
+        updates ? terms.transformations() : List.of(),
         plan.exampleCount(),
         terms.weight(),
         plan.steps() * job.passes(),
@@ -455,7 +518,7 @@ public record UpdateExplanation(
         job.trainingMetrics().stream().filter(metric -> PolicyChecks.lets(policy, metric)).toList(),
         plan.evaluationExamples(),
         SITE_MESSAGES.stream().map(UpdateExplanation::explain).toList(),
-        STAYS_HOME,
+        staysHome(job),
         privacy,
         List.of(),
         Stream.of(MetricNames.LOSS, MetricNames.SCORES)
@@ -463,7 +526,9 @@ public record UpdateExplanation(
             .toList(),
         Sha256.hex(offered.toJson()),
         PolicyChecks.modelDigest(offered),
-        null);
+        null,
+        null,
+        Exchanges.areIn(job) ? ReviewOpening.ofExchanges(job) : null);
   }
 
   private static Message explain(Descriptor message) {
@@ -515,21 +580,13 @@ public record UpdateExplanation(
             ? "Not private: an update can reveal the records that it was trained on."
             : String.join("\n", privacy));
     line(out, "\n%s", String.join("\n  ", masks));
-    line(out, "\nIn each round it takes part in, one update of %,d tensors:", tensors.size());
-    int nameWidth = tensors.stream().mapToInt(tensor -> tensor.name().length()).max().orElse(0);
-    String row = "  %-" + nameWidth + "s  %-14s %,14d bytes";
-    tensors.forEach(tensor -> line(out, row, tensor.name(), tensor.shape(), tensor.bytes()));
-    String all = "  in all %,d bytes in %,d chunks of at most %,d bytes";
-    line(out, all, updateBytes, chunks, chunkBytes);
-    line(out, "  each value: weight after training minus weight before, %s", encoding);
-    line(out, "  this update plus the round's model gives this site's trained weights");
-    line(out, "\nTransformations, in order; if one fails, nothing is sent:");
-    for (int i = 0; i < transformations.size(); i++) {
-      line(out, "  %d. %s", i + 1, transformations.get(i));
+    if (headSums != null) {
+      line(out, "\n%s", String.join("\n  ", headSums));
+      line(out, "  They are sums over %,d training examples here.", exampleCount);
     }
-    line(out, "\nWith the update:");
-    line(out, "  weight %,d, from %,d training examples here", weight, exampleCount);
-    metrics.forEach(metric -> line(out, "  metric %s, one number", metric));
+    if (headSums == null || !tensors.isEmpty()) {
+      describeUpdate(out);
+    }
     if (withheld.contains(MetricNames.LOSS)) {
       line(out, "\nFor each evaluation: nothing, by policy.metrics.");
     } else if (privacy != null) {
@@ -569,6 +626,24 @@ public record UpdateExplanation(
     line(out, "\nWhat never leaves:");
     staysHome.forEach(item -> line(out, "  %s", item));
     return out.toString();
+  }
+
+  private void describeUpdate(StringBuilder out) {
+    line(out, "\nIn each round it takes part in, one update of %,d tensors:", tensors.size());
+    int nameWidth = tensors.stream().mapToInt(tensor -> tensor.name().length()).max().orElse(0);
+    String row = "  %-" + nameWidth + "s  %-14s %,14d bytes";
+    tensors.forEach(tensor -> line(out, row, tensor.name(), tensor.shape(), tensor.bytes()));
+    String all = "  in all %,d bytes in %,d chunks of at most %,d bytes";
+    line(out, all, updateBytes, chunks, chunkBytes);
+    line(out, "  each value: weight after training minus weight before, %s", encoding);
+    line(out, "  this update plus the round's model gives this site's trained weights");
+    line(out, "\nTransformations, in order; if one fails, nothing is sent:");
+    for (int i = 0; i < transformations.size(); i++) {
+      line(out, "  %d. %s", i + 1, transformations.get(i));
+    }
+    line(out, "\nWith the update:");
+    line(out, "  weight %,d, from %,d training examples here", weight, exampleCount);
+    metrics.forEach(metric -> line(out, "  metric %s, one number", metric));
   }
 
   private static void line(StringBuilder out, String format, Object... values) {

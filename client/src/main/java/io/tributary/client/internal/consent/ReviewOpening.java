@@ -135,7 +135,19 @@ public final class ReviewOpening {
     return sentences;
   }
 
-  private static List<String> ofExchanges(JobSpec job) {
+  /** The sums of a solved head in a few words; null if the job has none. */
+  public static @Nullable String headSums(JobSpec job) {
+    return Exchanges.areIn(job)
+        ? String.format(
+            Locale.ROOT,
+            "exact counts of the classes and sums of the records' vectors, in up to %,d exchanges of up to %,d bytes",
+            Exchanges.most(job),
+            Exchanges.mostBytes(job))
+        : null;
+  }
+
+  /** The same in sentences, for a job that has them. */
+  public static List<String> ofExchanges(JobSpec job) {
     return List.of(
         String.format(
             Locale.ROOT,

@@ -9,6 +9,7 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.access.Role;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.JobYaml;
 import io.tributary.common.page.PageServer.Answer;
@@ -137,13 +138,15 @@ final class JobReviews {
         "columns that it reads",
         columns.isEmpty() ? null : OneLine.of(String.join(", ", columns), Integer.MAX_VALUE),
         "what leaves",
-        leaving.statistics() != null || leaving.analysis() != null
+        leaving.statistics() != null || leaving.analysis() != null || Exchanges.areAllOf(job)
             ? "exact counts and sums"
             : String.format(
                 Locale.ROOT,
                 "in each of %,d rounds, a model update of %,d bytes; and the counts and metrics below",
                 job.rounds(),
                 leaving.updateBytes()),
+        "what leaves to solve the head",
+        ReviewOpening.headSums(job),
         "secure aggregation",
         masks(job),
         "differential privacy at this site",

@@ -11,6 +11,7 @@ import io.tributary.client.UpdateExplanation;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.internal.consent.ApprovalFiles;
 import io.tributary.client.internal.consent.PolicyChecks;
+import io.tributary.client.internal.consent.ReviewOpening;
 import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.internal.storage.ClientStorage;
@@ -22,6 +23,7 @@ import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.UpdateTerms;
 import io.tributary.common.access.Role;
 import io.tributary.common.audit.Audit;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.page.Metrics;
 import io.tributary.common.page.PageServer;
@@ -135,8 +137,17 @@ public final class SitePage implements PageServer.Subject {
           case CONNECTING -> "Not connected: it keeps trying";
           case WAITING -> "Connected, waits for a task";
           default ->
-              "Round " + status.round() + ", " + status.doing().name().toLowerCase(Locale.ROOT);
+              (status.headExchange() > 0
+                      ? "Solving the head, exchange " + status.headExchange()
+                      : "Round " + status.round())
+                  + ", "
+                  + status.doing().name().toLowerCase(Locale.ROOT);
         };
+    // Receipts and logs number the exchanges of a solved head too.
+    String unit =
+        tasks.lastTerms().filter(terms -> Exchanges.areIn(terms.job())).isPresent()
+            ? "log entry"
+            : "round";
     List<List<Object>> receipts = new ArrayList<>();
     List<List<Object>> logs = new ArrayList<>();
     for (Map.Entry<String, Integer> newest : storage.receipts().newestRounds(3).entrySet()) {
@@ -158,7 +169,9 @@ public final class SitePage implements PageServer.Subject {
                   ? Cell.of("THE COORDINATOR HAS SIGNED TWO HISTORIES", Look.BAD)
                   : chain
                       .last()
-                      .map(entry -> Cell.of("verified up to round " + entry.sequence(), Look.GOOD))
+                      .map(
+                          entry ->
+                              Cell.of("verified up to " + unit + " " + entry.sequence(), Look.GOOD))
                       .orElse(null),
               chain.last().map(any -> Cell.hash(chain.headHash().hex())).orElse(null)));
     }
@@ -210,7 +223,7 @@ public final class SitePage implements PageServer.Subject {
             leaving(tasks.lastTerms()),
             new Sheet.Table(
                 "What was asked last",
-                List.of("at", "run", "round", "task", "what became of it"),
+                List.of("at", "run", unit, "task", "what became of it"),
                 tasks.asked().stream()
                     .map(
                         asked ->
@@ -223,7 +236,7 @@ public final class SitePage implements PageServer.Subject {
                     .toList()),
             new Sheet.Table(
                 "Updates that have left: the newest receipts",
-                List.of("run", "round", "weight", "signed at", "digest"),
+                List.of("run", unit, "weight", "signed at", "digest"),
                 receipts),
             new Sheet.Table(
                 "Signed logs",
@@ -302,18 +315,22 @@ public final class SitePage implements PageServer.Subject {
                                 ? PolicyChecks.columnsOf(terms.job())
                                     .collect(Collectors.joining(", "))
                                 : null,
+                            "to solve the head",
+                            ReviewOpening.headSums(terms.job()),
                             "each round",
-                            "an update of "
-                                + terms.job().updateBytes()
-                                + " bytes, its weight "
-                                + terms.weight()
-                                + terms.job().trainingMetrics().stream()
-                                    .filter(
-                                        metric ->
-                                            PolicyChecks.lets(
-                                                datasets.policyFor(terms.job()), metric))
-                                    .map(name -> ", " + name)
-                                    .collect(Collectors.joining()),
+                            Exchanges.areAllOf(terms.job())
+                                ? null
+                                : "an update of "
+                                    + terms.job().updateBytes()
+                                    + " bytes, its weight "
+                                    + terms.weight()
+                                    + terms.job().trainingMetrics().stream()
+                                        .filter(
+                                            metric ->
+                                                PolicyChecks.lets(
+                                                    datasets.policyFor(terms.job()), metric))
+                                        .map(name -> ", " + name)
+                                        .collect(Collectors.joining()),
                             "each evaluation",
                             !PolicyChecks.lets(datasets.policyFor(terms.job()), MetricNames.LOSS)
                                 ? "nothing"
