@@ -3,6 +3,7 @@ package io.tributary.cli.job;
 import io.tributary.cli.options.NewOutput;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.model.ModelDirectory;
@@ -82,7 +83,9 @@ final class JobFetchCommand extends JobCommand.OneJob {
     }
     if (job.round() == 0 && spec.rounds() > 0) {
       text.println(
-          "warning: no round was completed, so this job has not trained the model at all.");
+          Exchanges.areIn(spec)
+              ? "warning: no round was completed, so only the head has changed, and it may be half solved."
+              : "warning: no round was completed, so this job has not trained the model at all.");
       return;
     }
     if (JobViews.state(job) != ShownState.COMPLETED) {

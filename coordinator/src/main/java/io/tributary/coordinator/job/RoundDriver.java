@@ -415,9 +415,11 @@ final class RoundDriver extends Phase {
       open(open.contributions());
     } else if (effect instanceof RoundEffect.SetAside) {
       pausing =
-          "round %d is not opened after round.opening-millis (%s). `tributary job resume %s` asks again; members destroy their keys from %s on"
+          "%s is not opened after round.opening-millis (%s). `tributary job resume %s` asks again; members destroy their keys from %s on"
               .formatted(
-                  plan.round(),
+                  model.next().isExchange()
+                      ? "an exchange that solves the head"
+                      : "round " + model.next().round(),
                   opening.map(asked -> asked.obstacles(true)).orElse("nobody was asked yet"),
                   context.job().name(),
                   LocalDate.ofInstant(

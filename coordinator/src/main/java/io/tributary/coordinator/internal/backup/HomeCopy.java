@@ -7,6 +7,7 @@ import io.tributary.common.store.DurableFiles;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.BestRound;
+import io.tributary.coordinator.job.JobRounds;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
@@ -117,7 +118,7 @@ final class HomeCopy {
           .map(
               job ->
                   new CoordinatorBackup.Job(
-                      job.name(), job.state().isEnded(), published(ledger, job)))
+                      job.name(), job.state().isEnded(), JobRounds.done(ledger, job)))
           .toList();
     }
   }
@@ -212,7 +213,8 @@ final class HomeCopy {
     }
     // The original's model.json may name a later round by now.
     copied.describe(
-        ModelDescription.of(job.name(), head.round(), head.digest(), job.spec().modelConfig())
+        ModelDescription.of(
+                job.name(), JobRounds.done(ledger, job), head.digest(), job.spec().modelConfig())
             .naming(job.spec().data().classes()));
   }
 

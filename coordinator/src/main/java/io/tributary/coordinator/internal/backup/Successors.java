@@ -107,14 +107,15 @@ public final class Successors {
     ObjectNode keys = ConfigReader.readJson(job.spec().toJson(), ObjectNode.class, job.name());
     JobSpec whole = SummedValues.inNewestFormat(read(keys.put("name", name)));
     ModelRow head = ledger.head(job.runId()).orElse(null);
+    int done = JobRounds.done(ledger, job);
     if (head == null
-        || head.round() == 0
+        || done == 0
         || whole.analysis() != null
         || whole.asksStatistics()
         || whole.hasOwnModels()) {
       return whole;
     }
-    keys.put("rounds", Math.max(1, whole.rounds() - JobRounds.done(ledger, job)));
+    keys.put("rounds", Math.max(1, whole.rounds() - done));
     keys.withObjectProperty("model").put("initial-weights", head.digest());
     try {
       JobSpec rest = SummedValues.inNewestFormat(read(keys));
@@ -124,7 +125,7 @@ public final class Successors {
       LOG.warn(
           "job={} begins anew, because it cannot go on from round {}: {}",
           name,
-          head.round(),
+          done,
           e.getMessage());
       return whole;
     }

@@ -3,6 +3,7 @@ package io.tributary.coordinator.internal.reports;
 import static io.tributary.common.page.Sheet.facts;
 import static io.tributary.common.page.Sheet.row;
 
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Cell;
 import io.tributary.common.page.Sheet.Look;
@@ -14,6 +15,7 @@ import io.tributary.common.receipts.StatementException;
 import io.tributary.common.wire.v1.SignedStatement;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.Ledger;
+import io.tributary.coordinator.ledger.ModelRow;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
@@ -37,7 +39,11 @@ final class VerifiedLog {
   }
 
   /** Verifies a bounded number of new entries, so that a live page never waits long. */
-  Section advance(int lastRound) {
+  Section advance(int roundsDone) {
+    int lastRound =
+        Exchanges.areIn(row.spec())
+            ? ledger.head(row.runId()).map(ModelRow::round).orElse(0)
+            : roundsDone;
     if (log == null || (broken == null && chain.nextSequence() <= lastRound)) {
       verify(lastRound, entry -> {});
     }
@@ -72,17 +78,18 @@ final class VerifiedLog {
       broken = e.getMessage();
     }
     int newest = chain.nextSequence() - 1;
+    String unit = Exchanges.areIn(row.spec()) ? "log entry " : "round ";
     log =
         new Sheet.Facts(
             "Signed log",
             facts(
                 "signatures and chain, when first read",
                 broken != null
-                    ? Cell.of("NOT VALID at round " + (newest + 1) + ": " + broken, Look.BAD)
+                    ? Cell.of("NOT VALID at " + unit + (newest + 1) + ": " + broken, Look.BAD)
                     : newest < 0
                         ? "no entry yet"
                         : Cell.of(
-                            "verified up to round " + newest,
+                            "verified up to " + unit + newest,
                             newest < lastRound ? Look.WARN : Look.GOOD),
                 "its hash: compare it by telephone with a site's own page",
                 newest < 0 ? null : Cell.hash(chain.headHash().hex())));
