@@ -17,6 +17,8 @@ import io.tributary.common.algorithm.UpdateReader;
 import io.tributary.common.algorithm.UpdateTiles;
 import io.tributary.common.algorithm.WeightedMean;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.FloatFile;
 import io.tributary.common.store.Json;
@@ -110,7 +112,12 @@ final class ClusterDriver implements RemoteSum {
   }
 
   SharedMemory.Ticket train(TrainingTask task) {
-    ClusterNode.Report report = report(task.site(), task.round(), true, task.weights());
+    ClusterNode.Report report =
+        report(
+            task.site(),
+            ClusterNode.trainingRound(job, task.round(), !Exchanges.areIn(task.job())),
+            true,
+            task.weights());
     return new SharedMemory.Ticket(
         ByteBuffer.allocate(TICKET_BYTES)
             .putInt(report.site())
@@ -202,11 +209,11 @@ final class ClusterDriver implements RemoteSum {
       norms.put(input.digest(), ticket.getDouble(Integer.BYTES));
     }
 
-    if (round != base.next().round() || !train) { // the tickets are of a driver that was killed
-      begin(
-          base.next().round(),
-          true,
-          FloatFile.values(ByteBuffer.wrap(Files.readAllBytes(base.weights()))));
+    int next =
+        ClusterNode.trainingRound(
+            job, base.next().round(), base.next().kind() == Stage.Kind.TRAINING);
+    if (round != next || !train) { // the tickets are of a driver that was killed
+      begin(next, true, FloatFile.values(ByteBuffer.wrap(Files.readAllBytes(base.weights()))));
     }
     FoldCounts counts =
         UpdateTiles.countsByNorms(
@@ -237,7 +244,7 @@ final class ClusterDriver implements RemoteSum {
           ticket.getInt(0),
           ClusterNode.order(
               ticket.getInt(0),
-              round,
+              Math.abs(round),
               counted,
               ticket.slice(Integer.BYTES + Double.BYTES, Digest.BYTES)));
     }

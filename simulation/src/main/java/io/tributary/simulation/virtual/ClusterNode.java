@@ -12,6 +12,7 @@ import io.tributary.common.algorithm.Counted;
 import io.tributary.common.algorithm.FixedPointSum;
 import io.tributary.common.algorithm.UpdateTiles;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.store.FloatFile;
@@ -75,6 +76,11 @@ public final class ClusterNode implements Cluster.Node {
   private final List<SimulatedData.Site> sites;
   private final Deque<WorkerPool> idle =
       new ConcurrentLinkedDeque<>(); // engines belong to threads, and Spark's come and go
+
+  /** A round travels negated if it trains a head that could not be solved. */
+  static int trainingRound(JobSpec job, int round, boolean trainsHead) {
+    return Exchanges.areIn(job) && trainsHead ? -round : round;
+  }
 
   /** All that a node needs but a base model and images: nodes share no disk with the driver. */
   static byte[] recipe(SimulationOptions options) throws IOException {
@@ -152,7 +158,11 @@ public final class ClusterNode implements Cluster.Node {
     } catch (ExecutionException e) {
       // Without its cause: the driver's Spark does not know our classes.
       throw new IOException(
-          "site " + names.get(site) + " failed in round " + round + ": " + e.getCause());
+          "site "
+              + names.get(site)
+              + (round < 0 ? " failed" : " failed in round " + round)
+              + ": "
+              + e.getCause());
     } finally {
       idle.push(worker);
     }
@@ -172,7 +182,13 @@ public final class ClusterNode implements Cluster.Node {
     try {
       if (train) {
         LocalUpdate update =
-            trainer.train(new TrainingTask(job, round, names.get(site), weights), control);
+            trainer.train(
+                new TrainingTask(
+                    round < 0 ? Exchanges.without(job) : job,
+                    Math.abs(round),
+                    names.get(site),
+                    weights),
+                control);
         long nanos = System.nanoTime() - began;
         float[] values = SharedMemory.prepare(job, update);
         kept = FloatFile.bytes(values).array();
