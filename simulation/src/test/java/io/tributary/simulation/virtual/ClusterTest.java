@@ -8,6 +8,7 @@ import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Table;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.coordinator.store.CoordinatorHome;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,6 +21,8 @@ import java.util.function.IntConsumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Driver and node without Spark between them: {@code SparkIT} of {@code simulation/spark} has the
@@ -49,6 +52,11 @@ class ClusterTest {
     @Override
     public void open(byte[] recipe) throws IOException {
       node = new ClusterNode(recipe, Files.createTempDirectory(directory, "node"), directory);
+    }
+
+    @Override
+    public void share(Path file) throws IOException {
+      Files.copy(file, directory.resolve(file.getFileName()));
     }
 
     @Override
@@ -156,6 +164,29 @@ class ClusterTest {
     assertThatThrownBy(() -> run("", "out", null)).hasMessageContaining("--cluster is absent");
     assertThat(run("", "out", new Forgetful()).modelDigest())
         .isEqualTo(run("", "calm", null).modelDigest());
+  }
+
+  /** So many dropouts end a masked solve, and the rounds then train the head. */
+  @ParameterizedTest
+  @CsvSource({"0.05, '', was solved", "0.88, 'privacy: {masked: true}', not solved"})
+  @Tag("slow")
+  void aJobThatSolvesItsHeadGivesTheModelOfOneMachine(double dropout, String keys, String outcome)
+      throws IOException {
+    JobSpec job =
+        Jobs.withAttempts(
+            UnequalReviews.job(directory, "", "round: {rejoin-grace-millis: 1000}, " + keys), 1000);
+    assertThat(
+            UnequalReviews.simulate(
+                    job, dropout, directory.resolve("there"), Optional.of(new Forgetful()))
+                .modelDigest())
+        .isEqualTo(
+            UnequalReviews.simulate(job, dropout, directory.resolve("here"), Optional.empty())
+                .modelDigest());
+    assertThat(
+            Files.readAllLines(
+                    CoordinatorHome.job(directory.resolve("there/coordinator"), "job").rounds())
+                .get(1))
+        .contains(outcome);
   }
 
   @Test

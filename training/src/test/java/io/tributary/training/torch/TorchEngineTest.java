@@ -6,12 +6,15 @@ import static org.assertj.core.api.Assertions.within;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.head.LastLayer;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
+import io.tributary.common.model.VisionRules;
 import io.tributary.common.privacy.NoisySum;
 import io.tributary.common.store.Json;
+import io.tributary.training.engine.BatchImage;
 import io.tributary.training.engine.DecodingEngine;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.TokenBatch;
@@ -29,6 +32,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -236,6 +240,63 @@ class TorchEngineTest {
     assertClose(searched(config, true), searched(config, false));
     if (config.base().architecture() == null) {
       aNativeFamilyHasTheLogitsAndGradientsOfDl4j(type, tuning, "text");
+    }
+  }
+
+  @Test
+  void theVectorsOfAHeadGiveItsLogitsAndAreThoseOfDl4j() {
+    for (String each :
+        List.of(
+            "bert:class by mean",
+            "roberta:number",
+            "distilbert:labels by first",
+            "gpt2:class",
+            "qwen3:tags",
+            "modernbert:tags",
+            "mpnet:class by mean",
+            "gemma2:class",
+            "t5:class")) {
+      String[] words = each.split(":", -1);
+      TransformerConfig config = model(words[0], "kind: lora", words[1]);
+      assertVectorsFit(config, RandomBatch.of(config, 9, 40, 7, 33).batch());
+    }
+    TransformerConfig vision =
+        (TransformerConfig)
+            JobFiles.fromYaml(
+                    "{name: a, rounds: 1, model: {from: dinov2}, data: {classes: [a, b]}}",
+                    Path.of("../cli/src/test/resources/vision"),
+                    "the job")
+                .modelConfig();
+    TokenBatch image = TokenBatch.of(vision, 1);
+    image.setImage(0, BatchImage.invented(VisionRules.of(vision).orElseThrow()));
+    image.setLabel(0, 0);
+    assertVectorsFit(vision, image);
+  }
+
+  private static void assertVectorsFit(TransformerConfig config, TokenBatch batch) {
+    float[] weights = TinyCheckpoints.shaken(config.layout(), 5);
+    LastLayer last = LastLayer.of(config).orElseThrow();
+    List<float[]> vectors;
+    List<float[]> logits = new ArrayList<>();
+    try (TorchEngine torch = torch(config)) {
+      vectors = torch.vectors(weights, batch, last.shape().width());
+      torch.logitsAtTargets(weights, batch, (row, slot) -> logits.add(row.clone()));
+    }
+    assertThat(vectors)
+        .isNotEmpty()
+        .zipSatisfy(
+            logits,
+            (vector, row) ->
+                assertThat(last.shape().logits(last.read(weights), vector))
+                    .containsExactly(
+                        IntStream.range(0, row.length).mapToDouble(i -> row[i]).toArray(),
+                        within(1e-4)));
+    if (config.base().architecture() == null) {
+      try (FineTuningEngine dl4j = new FineTuningEngine(config)) {
+        assertThat(vectors)
+            .zipSatisfy(
+                dl4j.vectors(weights, batch, last.shape().width()), TorchEngineTest::assertClose);
+      }
     }
   }
 

@@ -1,0 +1,329 @@
+package io.tributary.simulation.virtual;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import io.tributary.client.train.LocalTrainer;
+import io.tributary.client.train.ModelTrainer;
+import io.tributary.common.algorithm.MaskFormat;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.exchange.Stage;
+import io.tributary.common.head.LastLayer;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.store.FloatFile;
+import io.tributary.common.wire.TaskId;
+import io.tributary.common.wire.v1.Envelope;
+import io.tributary.common.wire.v1.TaskOffer;
+import io.tributary.coordinator.internal.views.JobViews;
+import io.tributary.coordinator.job.RoundRecord;
+import io.tributary.coordinator.ledger.JobState;
+import io.tributary.coordinator.ledger.ModelRow;
+import io.tributary.coordinator.store.CoordinatorHome;
+import io.tributary.coordinator.store.LogReplay;
+import io.tributary.coordinator.store.SpoolEncryption;
+import io.tributary.training.TrainingEngine;
+import io.tributary.training.jobs.JobChanges;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The claims of docs/design/solved-head.md on restarts, lost sites and what leaves a site. */
+@Tag("slow")
+@Timeout(300)
+class SolvedHeadJobTest extends VirtualFederation {
+  private static final String HEAD_ONLY = "tuning: {kind: head-only}";
+  private static final String LORA = "tuning: {kind: lora}";
+
+  private final TrainingEngine engine = new TrainingEngine();
+  private final NavigableMap<Integer, Stage> offered = new TreeMap<>(); // by sequence
+
+  @BeforeEach
+  void watchOffers() {
+    passes =
+        (site, message) -> {
+          TaskOffer offer = message.getTaskOffer();
+          if (message.hasTaskOffer()
+              && TaskId.fromProto(offer.getKey()).kind() == TaskId.Kind.TRAIN) {
+            offered.put(offer.getKey().getRound(), Stage.of(offer));
+          }
+          return true;
+        };
+  }
+
+  @AfterEach
+  void closeEngine() {
+    engine.close();
+  }
+
+  @Override
+  LocalTrainer trainer(String site) {
+    return new ModelTrainer(engine, UnequalReviews.data(directory, site));
+  }
+
+  private JobSpec job(String tuning, boolean masked) throws IOException {
+    return UnequalReviews.job(directory, tuning, masked ? "privacy: {masked: true}" : "");
+  }
+
+  /** Plays until a stage is offered, and returns its sequence. */
+  private int reach(int round, int exchange) {
+    assertThat(
+            time.runUntil(
+                () ->
+                    row().state() != JobState.RUNNING
+                        || offered.values().stream()
+                            .anyMatch(
+                                stage -> stage.round() == round && stage.exchange() == exchange)))
+        .isTrue();
+    assertThat(row().state())
+        .as("%s after %s", row().reason(), offered)
+        .isEqualTo(JobState.RUNNING);
+    return offered.lastKey();
+  }
+
+  private int lose(String site, int round, int exchange) {
+    int sequence = reach(round, exchange);
+    clients.remove(site).stop();
+    return sequence;
+  }
+
+  /** Without a validation loss a solve only refines, which takes few exchanges. */
+  private void withholdLosses() {
+    policy = Kinds.with(policy, "metrics", List.of());
+  }
+
+  private List<RoundRecord> records() {
+    return JobViews.records(ledger, row());
+  }
+
+  private List<String> models() {
+    return ledger.models(row().runId()).stream().map(ModelRow::digest).toList();
+  }
+
+  private void assertCompletesAndReplays() throws IOException {
+    assertThat(play()).startsWith("COMPLETED");
+    assertThat(
+            LogReplay.replay(
+                CoordinatorHome.job(directory, row().name()),
+                ledger,
+                row(),
+                SpoolEncryption.NONE,
+                directory.resolve("scratch")))
+        .hasSize(offered.size() + 1)
+        .allMatch(round -> round.outcome() == LogReplay.Round.Outcome.REPRODUCED);
+  }
+
+  private void assertNeverOpened(int sequence) {
+    assertThat(requests)
+        .extracting(request -> request.getKey().getRound())
+        .contains(1)
+        .doesNotContain(sequence);
+  }
+
+  @Test
+  void restartsWithinASolveAndAtItsEndsChangeNoBit() throws IOException {
+    JobSpec job = job(LORA, false);
+    assertThat(play(Kinds.with(job, "name", "calm"), 4)).startsWith("COMPLETED");
+    List<String> calm = models();
+    Map<Integer, Stage> stages = new TreeMap<>(offered);
+    offered.clear();
+    submit(job, 4);
+    stages.forEach(
+        (sequence, stage) -> {
+          if (stage.exchange() <= 1
+              || stage.exchange() == 5
+              || !stages.getOrDefault(sequence + 1, Stage.training(0)).isExchange()) {
+            reach(stage.round(), stage.exchange());
+            start("d");
+            assertThat(time.runUntil(() -> !ledger.uploads(row().runId(), sequence).isEmpty()))
+                .isTrue();
+            startCoordinator();
+            assertThat(time.runUntil(() -> models().size() > sequence)).isTrue();
+            startCoordinator();
+          }
+        });
+    assertCompletesAndReplays();
+    assertThat(models()).isEqualTo(calm);
+    assertThat(records())
+        .extracting(record -> record.round() + " " + record.outcome())
+        .containsExactly("0 initial", "0 solved", "1 committed", "2 committed");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aHeadThatIsBeingRefinedOutlivesASiteAndTheNextSolve(boolean masked) throws IOException {
+    withholdLosses();
+    submit(job(LORA, masked), 4);
+    int incomplete = lose("d", 0, 4);
+    assertCompletesAndReplays();
+    assertThat(offered.get(incomplete + 1).kind()).isEqualTo(Stage.Kind.TUNING);
+    assertThat(records().get(1).reason()).contains("solved in 4 exchanges, with a ridge of 100");
+    assertThat(records().get(3).reason())
+        .contains(masked ? "a site was lost" : "much of a class was away");
+    assertThat(models().get(offered.lastKey())).isEqualTo(models().get(offered.lastKey() - 1));
+    if (masked) {
+      assertNeverOpened(incomplete);
+      assertNeverOpened(offered.lastKey());
+    }
+  }
+
+  @Test
+  void aLaterSolveThatLosesAClassLeavesTheHeadAsItWas() throws IOException {
+    withholdLosses();
+    submit(job(LORA, false), 4);
+    int incomplete = lose("d", 2, 2);
+    assertThat(play()).startsWith("COMPLETED");
+    assertThat(models()).last().isEqualTo(models().get(incomplete - 2));
+  }
+
+  @Test
+  void anEarlyLossBeginsTheSolveAnewAfterTwiceTheGrace() throws IOException {
+    JobSpec job = job(HEAD_ONLY, false);
+    submit(job, 4);
+    int incomplete = lose("c", 1, 3);
+    long lostAt = time.nowMillis();
+    assertThat(time.runUntil(() -> models().size() > incomplete)).isTrue();
+    assertThat(time.nowMillis() - lostAt)
+        .isCloseTo(2 * job.round().rejoinGraceMillis(), within(10_000L));
+    assertCompletesAndReplays();
+    assertThat(offered.get(incomplete + 1).isCensus()).isTrue();
+    assertThat(records().get(1).reason()).contains("the head was solved");
+    assertThat(offered.lastEntry().getValue()).isEqualTo(new Stage(Stage.Kind.CENSUS, 2, 1));
+  }
+
+  @Test
+  void afterAnEarlyLossAMaskedJobTrainsItsHeadAndIsNotRepeated() throws IOException {
+    submit(job(LORA, true), 4);
+    int incomplete = lose("c", 0, 2);
+    assertCompletesAndReplays();
+    assertNeverOpened(incomplete);
+    assertThat(offered.get(incomplete + 1)).isEqualTo(Stage.training(1));
+    ModelDirectory kept = CoordinatorHome.job(directory, "job").modelDirectory();
+    LastLayer last = Exchanges.layer(row().spec());
+    try (FloatFile before = FloatFile.open(kept.weightsFile(models().get(incomplete)))) {
+      assertThat(last.read(kept.weights(kept.description()))).isNotEqualTo(last.read(before));
+    }
+
+    start("c");
+    said.clear();
+    assertThat(play(Kinds.with(job(HEAD_ONLY, true), "name", "again"), 4)).startsWith("FAILED");
+    assertThat(said)
+        .noneMatch(Envelope::hasUploadOffer)
+        .anyMatch(
+            message ->
+                message.getTaskAnswer().getRefused().getReason().contains("this site's vectors"));
+  }
+
+  @Test
+  void aMaskedHeadOnlyJobWaitsForItsSiteAndGivesThePlainHead() throws IOException {
+    withholdLosses();
+    assertThat(play(Kinds.with(job(HEAD_ONLY, false), "name", "plain"), 4)).startsWith("COMPLETED");
+    List<String> plain = models();
+    offered.clear();
+    submit(job(HEAD_ONLY, true), 4);
+    int incomplete = lose("d", 1, 2);
+    time.advance(300_000);
+    assertNeverOpened(incomplete);
+    startCoordinator();
+    start("d");
+    assertThat(play()).startsWith("COMPLETED");
+    assertThat(models()).isEqualTo(plain);
+  }
+
+  @Test
+  void aPolicyCountsTheJobsRoundsAndTheBytesOfAllExchanges() throws IOException {
+    JobSpec job = job(LORA, false);
+    withholdLosses();
+    policy = Kinds.with(Kinds.with(policy, "max-rounds", 2), "max-bytes", 2 * job.updateBytes());
+    assertThat(play(Kinds.with(job, "name", "large"), 4)).startsWith("FAILED");
+    assertThat(logged()).contains("with the sums that solve its head");
+    assertThat(said).noneMatch(Envelope::hasUploadOffer);
+    policy = Kinds.with(policy, "max-bytes", policy.maxBytes() + 200 * Exchanges.mostBytes(job));
+    startCoordinator();
+    assertThat(play(job, 4)).startsWith("COMPLETED");
+    // The words of both losses follow the three counts.
+    int word = Exchanges.format(job).values(1) * MaskFormat.VALUE_BYTES;
+    try (Stream<Path> files =
+        Files.list(CoordinatorHome.job(directory, "job").kept().resolve("2"))) {
+      assertThat(files)
+          .hasSize(4)
+          .allSatisfy(
+              file -> {
+                byte[] sent = Files.readAllBytes(file);
+                assertThat(sent).hasSize((int) Exchanges.bytes(job, false));
+                assertThat(Arrays.copyOfRange(sent, 3 * word, 15 * word)).containsOnly(0);
+              });
+    }
+  }
+
+  @Test
+  void aCloneWithDpSgdSendsNoSumsEvenIfACensusIsOffered() throws IOException {
+    JobSpec job =
+        JobChanges.apply(
+            job(LORA, false),
+            List.of("local.epochs", "local.site-steps", "keep"),
+            Map.of(
+                "data.held-out-share",
+                "0.5",
+                "local.steps",
+                "1",
+                "local.batch-size",
+                "4",
+                "privacy",
+                "{protect: record, epsilon: 8, delta: 1.0e-5}"));
+    assertThat(Exchanges.areIn(job)).isFalse();
+    passes =
+        (site, message) -> {
+          if (message.hasTaskOffer()) {
+            message.getTaskOfferBuilder().setStage(new Stage(Stage.Kind.CENSUS, 0, 1).toProto());
+          }
+          return true;
+        };
+    assertThat(play(job, 4)).startsWith("COMPLETED");
+    assertThat(said)
+        .filteredOn(Envelope::hasUploadOffer)
+        .isNotEmpty()
+        .allMatch(
+            message -> message.getUploadOffer().getUpdate().getTotalBytes() == job.updateBytes());
+  }
+
+  @Test
+  void aJobThatIsStoppedInASolveClaimsNoRoundAndNoLoss() throws IOException {
+    submit(job(LORA, false), 4);
+    reach(0, 4);
+    var status = core.jobs().status();
+    var ended = core.jobs().ended("job");
+    var unused = core.jobs().stop("job");
+    assertThat(play()).startsWith("STOPPED");
+    assertThat(status.join().headExchange()).isEqualTo(4);
+    assertThat(status.join().round()).isZero();
+    assertThat(ended.join().rounds()).isZero();
+    assertThat(ended.join().heldOutLossFinal()).isNull();
+  }
+
+  @Test
+  void simulatedDropoutsDoNotChangeTheHead() throws IOException {
+    JobSpec job = job(HEAD_ONLY, false);
+    assertThat(
+            UnequalReviews.simulate(job, 0.1, directory.resolve("rough"), Optional.empty())
+                .modelDigest())
+        .isEqualTo(
+            UnequalReviews.simulate(job, 0, directory.resolve("calm"), Optional.empty())
+                .modelDigest());
+  }
+}
