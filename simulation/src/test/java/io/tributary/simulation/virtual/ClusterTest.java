@@ -174,7 +174,9 @@ class ClusterTest {
       throws IOException {
     JobSpec job =
         Jobs.withAttempts(
-            UnequalReviews.job(directory, "", "round: {rejoin-grace-millis: 1000}, " + keys), 1000);
+            UnequalReviews.job(
+                directory, "", "keep: last, round: {rejoin-grace-millis: 1000}, " + keys),
+            1000);
     assertThat(
             UnequalReviews.simulate(
                     job, dropout, directory.resolve("there"), Optional.of(new Forgetful()))

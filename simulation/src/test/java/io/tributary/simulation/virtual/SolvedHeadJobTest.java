@@ -16,6 +16,7 @@ import io.tributary.common.store.FloatFile;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.TaskOffer;
+import io.tributary.coordinator.internal.reports.LiveSheet;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobState;
@@ -314,6 +315,22 @@ class SolvedHeadJobTest extends VirtualFederation {
     assertThat(status.join().round()).isZero();
     assertThat(ended.join().rounds()).isZero();
     assertThat(ended.join().heldOutLossFinal()).isNull();
+  }
+
+  @Test
+  void theLivePageFollowsTheExchanges() throws IOException {
+    submit(job(LORA, false), 4);
+    LiveSheet page = new LiveSheet(ledger, "job", material("a").root());
+    for (int exchange = 2; exchange <= 3; exchange++) {
+      reach(0, exchange);
+      var views = core.jobs().list();
+      var status = core.jobs().status();
+      time.advance(0);
+      assertThat(
+              page.live(views.join().get(0), status.join(), views.join(), new TreeMap<>())
+                  .toString())
+          .contains("verified up to log entry " + (exchange - 1), "exchange " + exchange);
+    }
   }
 
   @Test

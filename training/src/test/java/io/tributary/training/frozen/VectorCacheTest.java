@@ -32,7 +32,7 @@ class VectorCacheTest {
   }
 
   @Test
-  void vectorsBeyondTheHeapComeBackFromTheDiskToEveryEngineUntilAnotherModelIsOpened() {
+  void vectorsBeyondTheHeapComeBackFromTheDiskToEveryEngineUntilFourOtherModelsAreOpened() {
     int width = 1 << 16; // the heap holds 64 of these
     try (VectorCache one = VectorCache.of("model", width);
         VectorCache other = VectorCache.of("model", width)) {
@@ -41,11 +41,12 @@ class VectorCacheTest {
         VectorCache.discardUnused(0);
       }
     }
+    IntStream.range(0, 3).forEach(other -> VectorCache.of(other, width).close());
     try (VectorCache next = VectorCache.of("model", width)) {
       read(next, width, 65);
     }
     assertThat(encoded).hasValue(66);
-    VectorCache.of("another model", width).close();
+    IntStream.range(0, 4).forEach(other -> VectorCache.of(other, width).close());
     try (VectorCache later = VectorCache.of("model", width)) {
       read(later, width, 0);
     }

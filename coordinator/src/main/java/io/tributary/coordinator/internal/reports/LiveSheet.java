@@ -214,6 +214,9 @@ public final class LiveSheet {
   }
 
   private Cell phase(JobStatus status) {
+    if (status.headExchange() != null) {
+      return Cell.of("solving the head, exchange " + status.headExchange());
+    }
     long in =
         status.sites().stream()
             .filter(site -> site.state().equals("durable") || site.state().equals("folded"))
