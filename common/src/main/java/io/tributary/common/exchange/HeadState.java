@@ -34,6 +34,13 @@ public final class HeadState {
 
   /** How a solve has ended. */
   public record Solve(HeadSolver.Phase outcome, int exchanges, double ridge) {
+    private static final String CONVERGED = "the head was solved in ";
+
+    /** Whether the reason in a round's record tells of a new head. */
+    public static boolean gaveHead(String reason) {
+      return reason.contains(CONVERGED);
+    }
+
     public boolean isAmiss() {
       return outcome == HeadSolver.Phase.LACKS_CLASSES || outcome == HeadSolver.Phase.CUT_SHORT;
     }
@@ -41,13 +48,14 @@ public final class HeadState {
     public String sentence() {
       return switch (outcome) {
         case SOLVED ->
-            "the head was solved in %d exchanges, with a ridge of %s"
-                .formatted(
-                    exchanges,
-                    BigDecimal.valueOf(ridge)
-                        .round(new MathContext(3))
-                        .stripTrailingZeros()
-                        .toPlainString());
+            CONVERGED
+                + "%d exchanges, with a ridge of %s"
+                    .formatted(
+                        exchanges,
+                        BigDecimal.valueOf(ridge)
+                            .round(new MathContext(3))
+                            .stripTrailingZeros()
+                            .toPlainString());
         case NO_BETTER -> "the head stays, because solving it again gave no better one";
         case LACKS_CLASSES -> "the head stays, because a site with much of a class was away";
         default ->

@@ -1,14 +1,17 @@
 package io.tributary.coordinator.job;
 
 import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.exchange.HeadState;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
 import io.tributary.coordinator.round.HeldOutLoss;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -27,6 +30,7 @@ public final class BestRound {
 
   private final JobSpec job;
   private final Convergence convergence;
+  private final Set<String> inHead = new HashSet<>(); // the sites of all solves
   private RoundRecord scored; // the newest that the convergence knows
   private RoundRecord best;
   private RoundRecord latest;
@@ -56,12 +60,35 @@ public final class BestRound {
               || (job.model().base() != null
                   && (job.model().textConfig().head().languageModel()
                       || job.model().base().classifier()));
+      boolean knowsMore = addSitesOfSolve(record);
       if (trained
           && record.heldOut().loss() != null
-          && (best == null || loss(record, best) < loss(best, record) || keepsSolvedHead(record))) {
+          && (best == null
+              || knowsMore
+              || loss(record, best) < loss(best, record)
+              || keepsSolvedHead(record))) {
         best = record;
       }
     }
+  }
+
+  /** Returns whether a solve had a new site. The shared sites cannot show what its classes gain. */
+  private boolean addSitesOfSolve(RoundRecord record) {
+    if (!Exchanges.areIn(job)
+        || job.masksUpdates()
+        || inHead.size() >= Exchanges.mostSites(job)
+        || record.outcome().equals("initial")
+        || !HeadState.Solve.gaveHead(record.reason())) {
+      return false;
+    }
+    // The last round's record lists who trained, so those who evaluated stand for its solve.
+    Stream<String> sites =
+        record.round() > 0 && !Exchanges.areAllOf(job)
+            ? reports(record).map(RoundRecord.SiteLoss::site)
+            : record.sites().stream()
+                .filter(site -> site.state().equals("folded"))
+                .map(RoundRecord.Site::site);
+    return inHead.addAll(sites.toList());
   }
 
   /** A round that leaves the best model as it is has not fallen behind. */
