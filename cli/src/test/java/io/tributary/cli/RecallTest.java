@@ -203,6 +203,7 @@ class RecallTest extends ExampleFederation {
     String said = run(0, "privacy attack --job ~job.yaml --data ~all.jsonl --out ~leaks.csv");
     String[] row =
         Files.readAllLines(directory.resolve("leaks.csv")).get(1).replace("\"", "").split(",", -1);
+    assertThat(said).contains("Only updates were attacked");
     assertThat(row).startsWith("own", "membership", "AUC");
     assertThat(Double.parseDouble(row[3]))
         .as(said)

@@ -12,6 +12,7 @@ import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.page.Sheet;
@@ -242,6 +243,11 @@ final class AttackCommand extends Verb {
         requirePoisonable();
       }
       leaks(corpora, directory.resolve("leaks"));
+      if (ownJob != null && Exchanges.areIn(ownJob)) {
+        out()
+            .println(
+                "Only updates were attacked. The exact sums that solve this job's head were not, and can reveal more: see docs/design/solved-head.md.");
+      }
       if (leavesPoisoningOut) {
         out().println("Poisoning is left out, since it would fine-tune the model dozens of times.");
       } else if (wanted(POISONING)) {

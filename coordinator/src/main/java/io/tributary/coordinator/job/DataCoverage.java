@@ -73,15 +73,25 @@ public final class DataCoverage {
   public Optional<String> planned() {
     if (Exchanges.areAllOf(job)) {
       return Optional.of(
-          "The job makes one pass over all records to encode them, and solves the head on their vectors.");
+          "The job makes one pass over "
+              + encoded()
+              + " to encode them, and solves the head on their vectors.");
     }
     return plannedTraining()
         .map(
             sentence ->
                 sentence
                     + (Exchanges.areIn(job)
-                        ? " Before and after that, it encodes all records and solves the head."
+                        ? " Before and after that, it encodes "
+                            + encoded()
+                            + " and solves the head."
                         : ""));
+  }
+
+  private String encoded() {
+    int most = Exchanges.mostSites(job);
+    boolean maySample = sizes.isEmpty() ? job.masksUpdates() : sizes.size() > most;
+    return maySample ? "the records of up to " + sites(most) : "all records";
   }
 
   private Optional<String> plannedTraining() {
