@@ -25,7 +25,9 @@ class FirstFineTuningTest extends ExampleFederation {
   void commasSeparateLabelsButNotNumbersOrNames() throws IOException {
     assertThat(draft(0, "billing, urgent", "billing")).contains("multi-label", "[billing, urgent]");
     assertThat(draft(0, "1,5", "1")).contains("objective: regression");
-    assertThat(draft(2, "diabetes, type 2", "asthma")).contains("--objective multi-label");
+    assertThat(draft(0, "diabetes, type 2", "asthma"))
+        .contains("[asthma, 'diabetes, type 2']")
+        .doesNotContain("objective: multi-label");
   }
 
   @Test
