@@ -142,7 +142,8 @@ class SolvedHeadSitesTest extends ExampleFederation {
   })
   void everyKindOfTargetIsSolved(TinyTask task, String local) throws IOException {
     Workspace here = new Workspace(directory);
-    task.write(here, "");
+    task.write(here, task == TinyTask.CLASSES ? "" : "privacy: {masked: true},");
+    here.write("sites/west.jsonl", task.records(72, 90));
     here.write("sites/south.jsonl", task.records(60, 72));
     change("job.yaml", "server: .*", "local: {" + local + "}}");
     change("job.yaml", "from: tiny", "from: tiny, tuning: {kind: head-only}");

@@ -189,7 +189,8 @@ public final class TrainingEngine implements AutoCloseable {
         Optional.ofNullable(local.head()).flatMap(any -> LastLayer.of(config));
     Optional<OwnClasses> classes =
         solved.map(any -> new OwnClasses(config, data.training(batchSeed, 0)));
-    if (classes.filter(OwnClasses::isOnlyOne).isPresent()) {
+    // In a masked sum, zeros would count towards the quorum and hide nobody.
+    if (classes.filter(OwnClasses::isOnlyOne).isPresent() && job != null && !job.masksUpdates()) {
       return new TrainingResult(base.clone(), data.trainingCount(), 0, Double.NaN);
     }
     Loaded model = load(base, local.batchSize(), true);

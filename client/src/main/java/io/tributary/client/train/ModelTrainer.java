@@ -13,6 +13,7 @@ import io.tributary.common.analysis.SumsRefusedException;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.Feature;
@@ -27,6 +28,7 @@ import io.tributary.training.TrainingProgress;
 import io.tributary.training.TrainingResult;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.Examples;
+import io.tributary.training.frozen.HeadVectors;
 import io.tributary.training.table.ScaledRows;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -39,6 +41,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
+import java.util.stream.LongStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -249,7 +252,9 @@ public final class ModelTrainer implements LocalTrainer {
   }
 
   private LocalPlan planOnNewest(JobSpec job) {
-    if (candidate == null || (begun.contains(job) && refusedFor.contains(job))) {
+    // Masked sums from before and after a change would show that change.
+    boolean pinned = job.masksUpdates() && Exchanges.areIn(job);
+    if (candidate == null || (begun.contains(job) && (pinned || refusedFor.contains(job)))) {
       return plan(job, data);
     }
     try {
@@ -360,9 +365,16 @@ public final class ModelTrainer implements LocalTrainer {
     try {
       ExampleSource examples = examples(job);
       long total = (long) examples.trainingCount() + examples.heldOut().count();
-      return engine
-          .use(job)
-          .headSums(task.weights(), examples, census, done -> control.progress(done, total));
+      long[] words =
+          engine
+              .use(job)
+              .headSums(task.weights(), examples, census, done -> control.progress(done, total));
+      return job.masksUpdates()
+          ? LongStream.concat(
+                  LongStream.of(words),
+                  LongStream.of(HeadVectors.fingerprint(job.model().textConfig(), examples)))
+              .toArray()
+          : words;
     } catch (SumsRefusedException e) {
       throw new TaskRefusedException(
           "the model's vectors are too large to add: training diverged, lower local.learning-rate",

@@ -13,11 +13,13 @@ import io.tributary.common.head.LastLayer;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.FloatFile;
+import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.TaskOffer;
 import io.tributary.coordinator.internal.reports.LiveSheet;
 import io.tributary.coordinator.internal.views.JobViews;
+import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.ModelRow;
@@ -53,6 +55,7 @@ class SolvedHeadJobTest extends VirtualFederation {
 
   private final TrainingEngine engine = new TrainingEngine();
   private final NavigableMap<Integer, Stage> offered = new TreeMap<>(); // by sequence
+  private String labelsOfC = "xy".repeat(5);
 
   @BeforeEach
   void watchOffers() {
@@ -74,7 +77,12 @@ class SolvedHeadJobTest extends VirtualFederation {
 
   @Override
   LocalTrainer trainer(String site) {
-    return new ModelTrainer(engine, UnequalReviews.data(directory, site));
+    return new ModelTrainer(
+            engine,
+            site.equals("c")
+                ? UnequalReviews.data(directory, site, labelsOfC)
+                : UnequalReviews.data(directory, site))
+        .acceptingOneClass(true);
   }
 
   private JobSpec job(String tuning, boolean masked) throws IOException {
@@ -244,6 +252,52 @@ class SolvedHeadJobTest extends VirtualFederation {
     start("d");
     assertThat(play()).startsWith("COMPLETED");
     assertThat(models()).isEqualTo(plain);
+  }
+
+  @Test
+  void underMasksASiteWithOneClassTrainsAndAChangedLabelEndsItsSums() throws IOException {
+    policy = Kinds.with(policy, "metrics", JobSpec.TRAINING_METRICS);
+    labelsOfC = "x".repeat(10);
+    submit(job(LORA, true), 4);
+    int second = reach(2, 0);
+    assertThat(
+            ledger
+                .upload(row().runId(), second - 1, new SiteName("c"))
+                .orElseThrow()
+                .metrics()
+                .get(JobSpec.TRAINING_METRICS.get(0)))
+        .isPositive();
+    labelsOfC = "xy" + "x".repeat(8);
+    start("c");
+    assertThat(play()).startsWith("COMPLETED");
+    assertThat(logged()).contains("another sum would show the change");
+    assertNeverOpened(second + 1);
+  }
+
+  @Test
+  void theBestModelKnowsTheClassOfALateSite() throws IOException {
+    submit(UnequalReviews.job(directory, HEAD_ONLY, "round: {cohort: 3}"), 3);
+    reach(1, 2);
+    start("d");
+    assertThat(play()).startsWith("COMPLETED");
+    assertThat(records().get(2).modelDigest()).isNotEqualTo(records().get(1).modelDigest());
+    // As if the late site had missed the first evaluation, and the others preferred that head.
+    RoundRecord first = records().get(1);
+    RoundRecord.HeldOut early =
+        Kinds.with(
+            first.heldOut(),
+            "sites",
+            first.heldOut().sites().stream()
+                .filter(site -> !site.site().equals("d"))
+                .map(site -> Kinds.with(site, "loss", 0.0))
+                .toList());
+    assertThat(
+            new BestRound(
+                    row().spec(), List.of(Kinds.with(first, "held-out", early), records().get(2)))
+                .kept(true)
+                .orElseThrow()
+                .round())
+        .isEqualTo(2);
   }
 
   @Test

@@ -58,7 +58,11 @@ final class UnequalReviews {
   }
 
   static SiteData data(Path directory, String site) {
-    String labels = LABELS.get(site);
+    return data(directory, site, LABELS.get(site));
+  }
+
+  /** One record for each letter. */
+  static SiteData data(Path directory, String site, String labels) {
     StringBuilder rows = new StringBuilder("text,label\n");
     for (int i = 0; i < labels.length(); i++) {
       String label = labels.substring(i, i + 1);

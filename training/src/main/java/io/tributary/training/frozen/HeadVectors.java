@@ -5,6 +5,7 @@ import io.tributary.common.head.HeadSums;
 import io.tributary.common.head.LastLayer;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.VisionRules;
+import io.tributary.common.random.CounterRandom;
 import io.tributary.common.store.FloatFile;
 import io.tributary.common.store.Sha256;
 import io.tributary.training.engine.BatchImage;
@@ -68,6 +69,35 @@ public final class HeadVectors implements AutoCloseable {
         sums::addValidation,
         done -> progress.accept(data.trainingCount() + done));
     return sums;
+  }
+
+  /** Returns a number that changes with any input or target that {@link #sums} reads. */
+  public static long fingerprint(TextModelConfig config, ExampleSource data) {
+    int values =
+        config.head().realTargets() ? LastLayer.of(config).orElseThrow().shape().outputs() : 0;
+    TokenBatch one = TokenBatch.of(config, 1);
+    long all = data.trainingCount();
+    for (Examples part : List.of(data.training(0, 0), data.heldOut())) {
+      for (int i = 0; i < part.count(); i++) {
+        one.clear();
+        part.fill(i, one, 0);
+        int[] targets =
+            IntStream.concat(
+                    IntStream.range(0, one.slots()).map(one::target),
+                    IntStream.range(0, values).map(at -> Float.floatToIntBits(one.value(0, at))))
+                .toArray();
+        long image =
+            VisionRules.of(config).isPresent()
+                ? Objects.requireNonNull(original(one, 0).identity())
+                : 0;
+        all = CounterRandom.deriveSeed(all, image, digest(one, targets).getLong());
+      }
+    }
+    return all;
+  }
+
+  private static BatchImage original(TokenBatch batch, int sequence) {
+    return Objects.requireNonNullElse(batch.image(sequence).original(), batch.image(sequence));
   }
 
   private interface Adder {
@@ -136,15 +166,15 @@ public final class HeadVectors implements AutoCloseable {
             return encoded.get(index);
           };
       each.accept(
-          cache.get(new VectorCache.Key(digest.getLong(0), digest.getLong(Long.BYTES) + i), encode),
+          cache.getInScan(
+              new VectorCache.Key(digest.getLong(0), digest.getLong(Long.BYTES) + i), encode),
           slots[i]);
     }
   }
 
   private float[] ofImage(TokenBatch batch, int sequence) {
-    BatchImage image =
-        Objects.requireNonNullElse(batch.image(sequence).original(), batch.image(sequence));
-    return cache.get(
+    BatchImage image = original(batch, sequence);
+    return cache.getInScan(
         new VectorCache.Key(0, Objects.requireNonNull(image.identity())),
         () -> {
           TokenBatch one = TokenBatch.of(config, 1);
@@ -154,7 +184,7 @@ public final class HeadVectors implements AutoCloseable {
         });
   }
 
-  private static ByteBuffer digest(TokenBatch batch, int[] slots) {
+  private static ByteBuffer digest(TokenBatch batch, int[] more) {
     MessageDigest sha256 = Sha256.begin();
     ByteBuffer bytes = ByteBuffer.allocate(3 * Integer.BYTES);
     for (int row = 0; row < batch.rows(); row++) {
@@ -163,8 +193,8 @@ public final class HeadVectors implements AutoCloseable {
             bytes.clear().putInt(row).putInt(batch.input(row)).putInt(batch.type(row)).flip());
       }
     }
-    for (int slot : slots) {
-      sha256.update(bytes.clear().putInt(~slot).flip());
+    for (int value : more) {
+      sha256.update(bytes.clear().putInt(~value).flip());
     }
     return ByteBuffer.wrap(sha256.digest());
   }

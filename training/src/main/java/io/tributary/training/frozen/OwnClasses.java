@@ -38,16 +38,19 @@ public final class OwnClasses {
     return last.shape().loss() == HeadShape.Loss.SOFTMAX;
   }
 
-  /** Whether the site has nothing to tell apart. Its records then count in the head alone. */
+  /** Whether the site has nothing to tell apart. */
   public boolean isOnlyOne() {
     return isSoftmax() && present.cardinality() < 2;
   }
 
-  /** Returns a copy of the parameters to train from. A head without a bias keeps all classes. */
+  /**
+   * Returns a copy of the parameters to train from. A head without a bias keeps all classes, as
+   * does a site with one.
+   */
   public float[] limit(float[] parameters) {
     float[] head = last.read(parameters);
     for (int output = 0; isSoftmax() && output < last.shape().outputs(); output++) {
-      if (!present.get(output)) {
+      if (!present.get(output) && !isOnlyOne()) {
         head[last.shape().bias(output)] = NEVER;
       }
     }

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -75,6 +76,11 @@ final class VectorCache implements AutoCloseable {
       keep(key, vector);
     }
     return vector;
+  }
+
+  /** The same without displacing any. A repeated scan would displace each just before its turn. */
+  float[] getInScan(Key key, Supplier<float[]> encode) {
+    return wants(key) ? get(key, encode) : Objects.requireNonNullElseGet(find(key), encode);
   }
 
   /** Whether the vector is missing, and would displace no other. */

@@ -66,6 +66,18 @@ class VectorCacheTest {
   }
 
   @Test
+  void aRepeatedScanEncodesAgainOnlyWhatDoesNotFit() {
+    try (VectorFile file = new VectorFile(1)) {
+      VectorCache cache = new VectorCache(2, 7, file);
+      for (int i = 0; i < 30; i++) {
+        cache.getInScan(
+            new VectorCache.Key(0, i % 10), () -> new float[] {encoded.incrementAndGet()});
+      }
+      assertThat(encoded).hasValue(10 + 3 + 3);
+    }
+  }
+
+  @Test
   void anInterruptedTaskLosesNoVector() {
     try (VectorFile file = new VectorFile(3)) {
       VectorCache cache = new VectorCache(1, 9, file);

@@ -142,6 +142,9 @@ public interface ClientStorage {
   /** Keeps the {@code SumTerms} of a masked order. */
   default void keepSumTerms(TaskOrder order, Supplier<RowSample> rows) throws IOException {}
 
+  /** Refuses a masked exchange on other records than the first one of its run. */
+  default void requireSameRecords(TaskOrder order, long fingerprint) throws IOException {}
+
   /** Holds a task of an analysis to its {@code FrozenRows}. */
   default void freeze(TaskOrder order, long rows, SitePolicy policy) throws IOException {}
 

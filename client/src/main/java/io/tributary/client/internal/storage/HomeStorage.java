@@ -22,6 +22,8 @@ import io.tributary.client.internal.terms.ReadyUpdate;
 import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.train.LocalTrainer;
+import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.model.TableConfig;
@@ -39,10 +41,12 @@ import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.v1.Evidence;
 import io.tributary.common.wire.v1.SignedStatement;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -289,6 +293,19 @@ public final class HomeStorage implements ClientStorage {
   public void freeze(TaskOrder order, long rows, SitePolicy policy) throws IOException {
     FrozenRows.require(
         home.analyses(), order, rows, run -> !policy.repeatMasked() && receipts.has(run, 1));
+  }
+
+  @Override
+  public void requireSameRecords(TaskOrder order, long fingerprint) throws IOException {
+    String run = order.id().runId();
+    Path file = home.sumTerms(run).resolveSibling(run + ".records");
+    byte[] now = ByteBuffer.allocate(Long.BYTES).putLong(fingerprint).array();
+    if (order.id().round() == 1 && Files.notExists(file)) {
+      DurableFiles.writeOwnerOnly(file, now);
+    } else if (Files.notExists(file) || !Arrays.equals(BoundedFile.read(file, Long.BYTES), now)) {
+      throw new TaskRefusedException(
+          "this site's records are not those of the job's first masked sum, and another sum would show the change: put the earlier data back");
+    }
   }
 
   @Override

@@ -28,6 +28,7 @@ import io.tributary.common.algorithm.Algorithm;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.head.HeadShape;
 import io.tributary.common.head.HeadSums;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
@@ -152,15 +153,17 @@ public final class ClientTraining {
   }
 
   /** This site's values in an exchange, without the losses that its policy withholds. */
-  private long[] headSums(TaskOrder order, float[] weights, TaskControl control) {
+  private long[] headSums(TaskOrder order, float[] weights, TaskControl control)
+      throws IOException {
     JobSpec job = order.terms().job();
     boolean census = order.stage().isCensus();
-    HeadSums sums =
-        HeadSums.read(
-            Exchanges.layer(job).shape(),
-            census,
-            trainer.headSums(
-                new EvaluationTask(job, order.id().round(), weights), census, control));
+    HeadShape shape = Exchanges.layer(job).shape();
+    long[] words =
+        trainer.headSums(new EvaluationTask(job, order.id().round(), weights), census, control);
+    if (job.masksUpdates() && !storage.isSimulated()) {
+      storage.requireSameRecords(order, words[HeadSums.wordCount(shape, census)]);
+    }
+    HeadSums sums = HeadSums.read(shape, census, words);
     if (!PolicyChecks.lets(datasets.policyFor(job), JobSpec.TRAINING_METRICS.get(0))) {
       sums.withholdTrainingLoss();
     }
