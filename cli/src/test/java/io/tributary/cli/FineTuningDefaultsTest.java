@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.algorithm.CheckedMean;
 import io.tributary.common.algorithm.ServerRules;
+import io.tributary.common.base.KnownFallbacks;
 import io.tributary.common.base.Submission;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.config.Kinds;
@@ -278,6 +279,7 @@ class FineTuningDefaultsTest {
     JobSpec oldest = open.choices().get(open.fallbacks().size());
     assertThat(oldest.model().head().poolsDirectly()).isFalse();
     assertThat(oldest.local().epochs()).isOne();
+    assertThat(KnownFallbacks.of(open.job())).isEqualTo(open.fallbacks());
     assertThat(Submission.read(open.toJson(), "the job")).isEqualTo(open);
     assertThat(StoredJobs.continued(file, open.job(), name -> oldest)).isEqualTo(oldest);
     assertThat(JobChanges.apply(open, List.of(), Map.of("rounds", "7")).fallbacks())

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.netty.handler.ssl.SslContext;
 import io.tributary.common.analysis.result.TableOne.Part;
 import io.tributary.common.audit.Audit;
+import io.tributary.common.base.KnownFallbacks;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
@@ -113,7 +114,7 @@ public final class AdminClient implements JobReader {
 
   /** The same; {@code uploaded} hears how many bytes of the base model have arrived. */
   public JobView submit(JobSpec job, LongConsumer uploaded) {
-    return submit(job, List.of(), uploaded);
+    return submit(job, KnownFallbacks.of(job), uploaded);
   }
 
   /**
@@ -230,7 +231,7 @@ public final class AdminClient implements JobReader {
 
   /** Asks every connected site whether it could take part in a job. */
   public SortedMap<String, SiteCheck> check(JobSpec job) {
-    return check(job, List.of());
+    return check(job, KnownFallbacks.of(job));
   }
 
   /** The same for the job or fallback that would run now. */

@@ -1,5 +1,6 @@
 package io.tributary.coordinator;
 
+import io.tributary.common.base.KnownFallbacks;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.coordinator.internal.scheduling.FatalErrors;
@@ -45,7 +46,7 @@ public final class CoordinatorProcess {
       Optional<JobSpec> job,
       Clock clock,
       Consumer<CoordinatorServer> started) {
-    return run(config, options, job, List.of(), clock, started);
+    return run(config, options, job, job.map(KnownFallbacks::of).orElse(List.of()), clock, started);
   }
 
   /** The same with the job's fallbacks, as in {@link Jobs#submit(JobSpec, List, String)}. */

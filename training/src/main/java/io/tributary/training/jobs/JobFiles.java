@@ -1,5 +1,6 @@
 package io.tributary.training.jobs;
 
+import io.tributary.common.base.KnownFallbacks;
 import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
@@ -101,7 +102,11 @@ public final class JobFiles {
     if (job == null) {
       return ConfigReader.readYamlText(yaml, JobSpec.class, source);
     }
-    return resolve(job, bases.apply(job), sites);
+    BaseImport base = bases.apply(job);
+    JobSpec resolved = resolve(job, base, sites);
+    KnownFallbacks.keep(
+        resolved, today -> StoredJobs.withFallbacks(Optional.of(job), any -> base, today));
+    return resolved;
   }
 
   static JobSpec resolve(UnresolvedJob job, BaseImport imported, IntSupplier sites) {

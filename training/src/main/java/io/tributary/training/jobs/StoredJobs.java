@@ -105,7 +105,7 @@ public final class StoredJobs {
         UnresolvedJob.of(yaml.getBytes(StandardCharsets.UTF_8), source), JobFiles::fromHub, today);
   }
 
-  private static Submission withFallbacks(
+  static Submission withFallbacks(
       Optional<UnresolvedJob> stated, Function<UnresolvedJob, BaseImport> bases, JobSpec today) {
     if (stated.isEmpty()) {
       return new Submission(today, List.of());

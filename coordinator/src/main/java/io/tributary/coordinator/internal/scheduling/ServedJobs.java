@@ -6,6 +6,7 @@ import static io.tributary.common.config.UserErrorException.refused;
 import com.google.protobuf.ByteString;
 import io.tributary.common.algorithm.Custom;
 import io.tributary.common.audit.Audit;
+import io.tributary.common.base.KnownFallbacks;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
@@ -159,12 +160,13 @@ public final class ServedJobs implements Jobs {
 
   @Override
   public CompletableFuture<JobView> submit(JobSpec job) {
-    return ask(() -> statuses.answer(add(job, List.of(), ownUser())));
+    List<JobSpec> fallbacks = KnownFallbacks.of(job);
+    return ask(() -> statuses.answer(add(job, fallbacks, ownUser())));
   }
 
   @Override
   public CompletableFuture<JobView> submit(JobSpec job, String submitter) {
-    return submit(job, List.of(), submitter);
+    return submit(job, KnownFallbacks.of(job), submitter);
   }
 
   @Override
@@ -174,7 +176,7 @@ public final class ServedJobs implements Jobs {
 
   @Override
   public CompletableFuture<JobView> submitOrGoOn(JobSpec job) {
-    return submitOrGoOn(job, List.of());
+    return submitOrGoOn(job, defaults.isDeployed() ? KnownFallbacks.of(job) : List.of());
   }
 
   /** The same with the fallbacks that a new job gets. */
@@ -288,8 +290,9 @@ public final class ServedJobs implements Jobs {
       return add(job, fallbacks, ownUser());
     }
     JobRow row = known.get();
-    if (!Arrays.equals(
-        row.spec().toJson(), TaskJobs.continuing(row.jobJson().toByteArray(), job).toJson())) {
+    if (!fallbacks.contains(row.spec())
+        && !Arrays.equals(
+            row.spec().toJson(), TaskJobs.continuing(row.jobJson().toByteArray(), job).toJson())) {
       throw refused(
           ("this home already has a job %s that is not the same as this one, %s: give the new one"
                   + " another name or choose another `home` in the configuration")

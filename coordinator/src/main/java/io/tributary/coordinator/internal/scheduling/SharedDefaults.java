@@ -78,6 +78,11 @@ final class SharedDefaults {
     }
   }
 
+  /** Simulated sites are never older. */
+  boolean isDeployed() {
+    return membership.isDeployed();
+  }
+
   boolean holdsAny() {
     return !waits.isEmpty();
   }
