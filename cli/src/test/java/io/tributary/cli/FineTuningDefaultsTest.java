@@ -318,6 +318,7 @@ class FineTuningDefaultsTest {
         List.of(
             CLASSES,
             "objective: regression",
+            "data: {entities: [PER]}",
             CLASSES + ", objective: multi-label",
             CLASSES + ", privacy: {masked: true}",
             CLASSES + ", local: {steps: 3, head: solved}")) {

@@ -81,7 +81,7 @@ public final class FineTuningDraft {
                 advice(objective),
                 objective == Objective.CLASSIFICATION && !pairs ? "fine-tuning" : "text-tasks",
                 validName(name, from, sites),
-                objective == Objective.TOKEN_CLASSIFICATION ? 10 : 3,
+                objective == Objective.TOKEN_CLASSIFICATION ? 8 : 3,
                 modelName(model == null ? DEFAULT_MODEL : model))
         + keys;
   }

@@ -42,6 +42,9 @@ public final class TunedDefaults {
   /** Each image is encoded once, so further steps cost next to nothing. */
   private static final int STEPS_OF_IMAGE_HEAD = 60;
 
+  /** Of MiniLM, on which the rates were chosen. */
+  private static final double MEASURED_WIDTH = 384;
+
   private TunedDefaults() {}
 
   /**
@@ -131,26 +134,32 @@ public final class TunedDefaults {
     boolean statesTraining =
         stated.hasNonNull("server")
             || local.properties().stream().anyMatch(key -> !key.getKey().equals("class-weights"));
-    return !job.model().head().perToken()
-        && job.model().initialWeights() == null
+    return job.model().initialWeights() == null
         && !local.hasNonNull("head")
         && !local.hasNonNull("site-steps")
         && !stated.at("/model/head").hasNonNull("prior")
         && !(onlyHead && statesTraining);
   }
 
-  /**
-   * Adapters under a solved head start close to their goal, so they take fewer and calmer steps.
-   */
-  static void fillUnderSolvedHead(ObjectNode job) {
-    if (job.at("/model/tuning/kind").asText().equals("lora")) {
-      ObjectNode local = job.withObjectProperty("local");
-      UnresolvedJob.fill(local, "batch-size", 16);
-      if (!local.hasNonNull("learning-rate")) {
-        local.put("learning-rate", 0.0006);
-        UnresolvedJob.fill(local, "final-learning-rate", 0.0002);
-      }
+  /** Fills the settings of adapters under a solved head. Their rate falls to a third. */
+  static void fillUnderSolvedHead(ObjectNode job, TransformerConfig pretrained) {
+    if (!job.at("/model/tuning/kind").asText().equals("lora")) {
+      return;
     }
+    ObjectNode local = job.withObjectProperty("local");
+    UnresolvedJob.fill(local, "batch-size", 8);
+    if (!local.hasNonNull("learning-rate")) {
+      // At one rate, Adam changes a layer's output in proportion to its width.
+      double rate =
+          (pretrained.head().perToken() ? 0.003 : 0.001)
+              * Math.min(1, MEASURED_WIDTH / pretrained.width());
+      local.put("learning-rate", rounded(rate));
+      UnresolvedJob.fill(local, "final-learning-rate", rounded(rate / 3));
+    }
+  }
+
+  private static double rounded(double value) {
+    return BigDecimal.valueOf(value).round(new MathContext(2)).doubleValue();
   }
 
   private static void fillPrior(
@@ -161,10 +170,7 @@ public final class TunedDefaults {
         && !pretrained.base().classifier()
         && classes != null
         && classes.contains(Tag.OUTSIDE)) {
-      double other =
-          BigDecimal.valueOf((1 - OUTSIDE_SHARE) / (classes.size() - 1))
-              .round(new MathContext(2))
-              .doubleValue();
+      double other = rounded((1 - OUTSIDE_SHARE) / (classes.size() - 1));
       UnresolvedJob.fill(
           job.withObject("/model/head"),
           "prior",

@@ -299,7 +299,7 @@ public final class UnresolvedJob {
     fillRound(group(job, "round"), job.path("privacy").path("masked").asBoolean(), sites);
     ObjectNode local = group(job, "local");
     if (leavesStepsOpen() && solvesHead) {
-      TunedDefaults.fillUnderSolvedHead(job);
+      TunedDefaults.fillUnderSolvedHead(job, pretrained);
     }
     if (leavesStepsOpen()) {
       TunedDefaults.fillIn(job, pretrained, answers, this::takes);

@@ -27,6 +27,24 @@ final class Dense {
     return a + b + c + d;
   }
 
+  static double dot(double[] matrix, int row, double[] vector) {
+    double a = 0;
+    double b = 0;
+    double c = 0;
+    double d = 0;
+    int i = 0;
+    for (; i + 3 < vector.length; i += 4) {
+      a += matrix[row + i] * vector[i];
+      b += matrix[row + i + 1] * vector[i + 1];
+      c += matrix[row + i + 2] * vector[i + 2];
+      d += matrix[row + i + 3] * vector[i + 3];
+    }
+    for (; i < vector.length; i++) {
+      a += matrix[row + i] * vector[i];
+    }
+    return a + b + c + d;
+  }
+
   /** Adds a multiple of a vector to the sum, in place. */
   static void add(float[] sum, double factor, float[] vector) {
     float times = (float) factor;

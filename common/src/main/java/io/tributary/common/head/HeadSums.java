@@ -27,6 +27,7 @@ public final class HeadSums {
   private final HeadShape shape;
   private final boolean census;
   private final float[][] directions;
+  private double[] widened = {};
 
   long records;
   long validationRecords;
@@ -81,11 +82,7 @@ public final class HeadSums {
 
   /** Adds a training record. It has one target for each output, so a class is one-hot. */
   public void addTraining(float[] head, float[] vector, float[] targets, double weight) {
-    double[] extended = new double[vector.length + 1];
-    for (int i = 0; i < vector.length; i++) {
-      extended[i] = vector[i];
-    }
-    extended[vector.length] = 1;
+    double[] extended = extended(vector);
     records++;
     if (census) {
       squares += Dense.dot(vector, vector);
@@ -96,7 +93,7 @@ public final class HeadSums {
       Arrays.setAll(byOutput, output -> byOutput[output] + weight * targets[output]);
       return;
     }
-    double[] answers = shape.logits(head, vector);
+    double[] answers = logits(head, extended);
     loss += weight * predict(answers, targets);
     for (int output = 0; output < answers.length; output++) {
       double answer = answers[output];
@@ -111,7 +108,26 @@ public final class HeadSums {
   /** Adds a validation record, of which only the loss counts. */
   public void addValidation(float[] head, float[] vector, float[] targets, double weight) {
     validationRecords++;
-    validationLoss += weight * predict(shape.logits(head, vector), targets);
+    validationLoss += weight * predict(logits(head, extended(vector)), targets);
+  }
+
+  private static double[] extended(float[] vector) {
+    double[] extended = new double[vector.length + 1];
+    for (int i = 0; i < vector.length; i++) {
+      extended[i] = vector[i];
+    }
+    extended[vector.length] = 1;
+    return extended;
+  }
+
+  /** All records have one head. Widening it for each would take most of an exchange's time. */
+  private double[] logits(float[] head, double[] extended) {
+    if (widened.length == 0) {
+      widened = extended(head);
+    }
+    double[] logits = new double[shape.outputs()];
+    Arrays.setAll(logits, output -> Dense.dot(widened, shape.row(output), extended));
+    return logits;
   }
 
   /** Turns logits into predictions in place, and returns their loss. */

@@ -9,6 +9,7 @@ import io.tributary.common.algorithm.Algorithm;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Objective;
 import io.tributary.common.receipts.StatementVerifier;
 import io.tributary.common.time.VirtualTime;
 import io.tributary.common.tls.SiteName;
@@ -71,9 +72,7 @@ final class VirtualFleet {
     this.coordinator = coordinator;
     this.updateBytes = job.updateBytes();
     this.records =
-        plans.values().stream()
-            .mapToLong(plan -> plan.exampleCount() + plan.evaluationExamples())
-            .sum();
+        plans.values().stream().mapToLong(plan -> plan.exampleCount() + heldOutRecords(plan)).sum();
     this.liars = options.liars();
     this.fate =
         new DropoutModel(
@@ -137,6 +136,14 @@ final class VirtualFleet {
                   : "): lower --sites, choose another --partition or give more by --data"));
     }
     return plans;
+  }
+
+  /** A tagger's plan counts words, so its texts are estimated. */
+  private long heldOutRecords(LocalPlan plan) {
+    double share = job.data().heldOutShare();
+    return job.objective() == Objective.TOKEN_CLASSIFICATION && share < 1
+        ? Math.round(plan.exampleCount() * share / (1 - share))
+        : plan.evaluationExamples();
   }
 
   /** Starts every client, in the order of their names. */

@@ -32,6 +32,9 @@ import java.util.stream.IntStream;
 public final class HeadVectors implements AutoCloseable {
   private static final int BATCH = 16;
 
+  /** A tagger has a vector for each word. So many of BERT's take 750 MB. */
+  private static final int MAX_WORDS = 250_000;
+
   private final TextModelConfig config;
   private final HeadEncoder encoder;
   private final float[] parameters;
@@ -62,7 +65,15 @@ public final class HeadVectors implements AutoCloseable {
   public HeadSums sums(
       ExampleSource data, ClassWeights weights, boolean census, LongConsumer progress) {
     HeadSums sums = new HeadSums(shape, census);
-    add(data.training(0, 0), weights, sums::addTraining, progress);
+    Examples all = data.training(0, 0);
+    int stride = stride(data);
+    add(
+        Examples.of(
+            (all.count() + stride - 1) / stride,
+            (index, batch, sequence) -> all.fill(index * stride, batch, sequence)),
+        weights,
+        (same, vector, targets, weight) -> sums.addTraining(same, vector, targets, stride * weight),
+        done -> progress.accept(Math.min(all.count(), done * stride)));
     add(
         data.heldOut(),
         weights,
@@ -98,6 +109,13 @@ public final class HeadVectors implements AutoCloseable {
 
   private static BatchImage original(TokenBatch batch, int sequence) {
     return Objects.requireNonNullElse(batch.image(sequence).original(), batch.image(sequence));
+  }
+
+  /** Of a large site, a tagger reads every so many texts, and each counts for so many. */
+  private int stride(ExampleSource data) {
+    double words =
+        (double) data.trainingCount() * data.heldOutTargets() / Math.max(1, data.heldOut().count());
+    return config.head().perToken() ? 1 + (int) (words / MAX_WORDS) : 1;
   }
 
   private interface Adder {
