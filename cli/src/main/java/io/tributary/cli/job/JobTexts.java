@@ -2,6 +2,7 @@ package io.tributary.cli.job;
 
 import io.tributary.cli.progress.JobLine;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.ShownState;
@@ -210,13 +211,18 @@ final class JobTexts {
     RoundRecord shown =
         scored.stream()
             .filter(record -> record.modelDigest().equals(modelDigest))
-            .findFirst()
+            .reduce((earlier, later) -> later)
             .orElse(scored.get(scored.size() - 1));
     Scores all = shown.heldOut().scores();
     String heads = all.heads();
     out.printf("%n%s%n%5s%s%n", "validation: " + all.legend(), "round", heads);
     scored.forEach(
-        record -> out.printf("%5s%s%n", record.round(), Scores.cells(record.heldOut().scores())));
+        record ->
+            out.printf(
+                "%5s%s%s%n",
+                record.round(),
+                Scores.cells(record.heldOut().scores()),
+                record.outcome().equals(Exchanges.SOLVED) ? "  solved head" : ""));
     out.printf(
         "%n%-24s %9s %9s%s%s%n",
         "model of round " + shown.round(),

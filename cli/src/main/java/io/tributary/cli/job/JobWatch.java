@@ -151,7 +151,11 @@ final class JobWatch {
         analysis || round.heldOut() == null || round.heldOut().statistics() != null
             ? null
             : round.heldOut().loss();
-    String scored = loss == null ? "" : String.format(Locale.ROOT, ", validation loss %.3f", loss);
+    String scored =
+        loss == null
+            ? ""
+            : String.format(
+                Locale.ROOT, ", validation loss %.3f%s", loss, whoseLoss(round.heldOut()));
     if (round.outcome().equals(Exchanges.SOLVED)) {
       return round.reason() + scored;
     }
@@ -163,5 +167,13 @@ final class JobWatch {
         + round.outcome()
         + (round.reason() == null || round.modelDigest() != null ? "" : " (" + round.reason() + ")")
         + scored;
+  }
+
+  /** A loss on other sites' data cannot be compared with those around it. */
+  private static String whoseLoss(RoundRecord.HeldOut heldOut) {
+    long reported = heldOut.sites().stream().filter(site -> site.loss() != null).count();
+    return reported < heldOut.sites().size()
+        ? " at %d of %d sites".formatted(reported, heldOut.sites().size())
+        : "";
   }
 }

@@ -4,6 +4,7 @@ import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.HeadState;
 import io.tributary.coordinator.ledger.AttemptRow;
 import io.tributary.coordinator.ledger.Ledger;
+import io.tributary.coordinator.ledger.UploadRow;
 import io.tributary.coordinator.round.RoundEffect;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
@@ -34,8 +35,21 @@ record RoundResult(int round, int sequence, String baseDigest, RoundEffect.Recor
             trained ? row.attempt() : round == 0 ? RoundHistory.INITIAL_ATTEMPT + 1 : 1,
             Optional.of(model.digest()),
             solve
-                .map(ended -> (trained ? row.reason() + "; " : "") + ended.sentence())
+                .map(
+                    ended ->
+                        (trained ? row.reason() + "; " : "")
+                            + ended.sentence()
+                            + shortOfSites(context, model))
                 .orElse(row.reason()),
             AttemptRows.ended(row, ledger.uploads(context.runId(), sequence))));
+  }
+
+  private static String shortOfSites(JobContext context, ModelReference model) {
+    long sites =
+        context.ledger().uploads(context.runId(), model.round()).stream()
+            .filter(row -> row.state() == UploadRow.State.FOLDED)
+            .count();
+    int cohort = context.spec().round().cohort();
+    return sites < cohort ? " (only %d of %d sites took part)".formatted(sites, cohort) : "";
   }
 }
