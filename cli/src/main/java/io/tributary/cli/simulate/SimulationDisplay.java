@@ -248,7 +248,7 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
         onTest ? "test" : "validation",
         number("%.4f", result.finalLoss()),
         number("%.4f", result.initialLoss()),
-        count(result.droppedSites(), "dropout"));
+        count(result.droppedSites(), "dropout") + (solve.hasBegun() ? " in training" : ""));
     NextSteps.verdict(out, result.scores(), result.remark());
     say("Model %s", result.modelDigest());
     if (result.overheadRatio() != null) {

@@ -14,6 +14,11 @@ final class SolveProgress {
   private long encoded;
   private long total;
 
+  /** Sites that drop out of an exchange are asked again, and are in no round's record. */
+  synchronized boolean hasBegun() {
+    return total > 0;
+  }
+
   synchronized void advanced(int ofSequence, boolean encoding, long records, long ofAll) {
     if (ofSequence != sequence) {
       sequence = ofSequence;

@@ -249,7 +249,10 @@ public record ModelComparison(
     if (difference == null) {
       return "There is no %s of %s, because it diverged.".formatted(metric, name);
     }
-    return difference.sentence("the federated model", name);
+    // With too few records, "within chance" would claim more than the table does.
+    return difference
+        .sentence("the federated model", name)
+        .replace("is within chance", "is " + model.verdict(difference));
   }
 
   private String bySite(Metric metric, Map<String, ComparedModel> models) {

@@ -53,9 +53,9 @@ public final class Exchanges {
     return job.rounds() + most(job);
   }
 
-  /** Returns the most sites in a sum. Members open no sum of more than the cohort. */
+  /** Returns the most sites in any sum of a job. */
   public static int mostSites(JobSpec job) {
-    return Math.max(job.round().cohort(), job.masksUpdates() ? 0 : SAMPLED_SITES);
+    return Math.max(job.round().cohort(), areIn(job) ? SAMPLED_SITES : 0);
   }
 
   public static SumFormat format(JobSpec job) {

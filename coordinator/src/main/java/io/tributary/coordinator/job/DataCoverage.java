@@ -90,8 +90,7 @@ public final class DataCoverage {
 
   private String encoded() {
     int most = Exchanges.mostSites(job);
-    boolean maySample = sizes.isEmpty() ? job.masksUpdates() : sizes.size() > most;
-    return maySample ? "the records of up to " + sites(most) : "all records";
+    return sizes.size() > most ? "the records of up to " + sites(most) : "all records";
   }
 
   private Optional<String> plannedTraining() {

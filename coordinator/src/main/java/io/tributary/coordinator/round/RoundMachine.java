@@ -76,8 +76,8 @@ public final class RoundMachine {
   /** Ends a round that makes site after site crash. */
   private static final int MAX_ATTEMPTS_WITH_LOST_SITES = 100;
 
-  /** Ends the repeats for a site that is lost again and again while the quorum is there. */
-  private static final int MAX_ATTEMPTS_WITH_QUORUM = 20;
+  /** Ends the repeats for a site that is lost again and again. */
+  private static final int MAX_ATTEMPTS_FOR_ALL_SITES = 20;
 
   private final RoundPlan plan;
   private final boolean outlastsLostSites;
@@ -411,16 +411,16 @@ public final class RoundMachine {
       return new Collecting(roster, startedMillis, tasks);
     }
     closing += " with " + durable + (durable == 1 ? " update" : " updates");
+    if (plan.asksLostSitesAgain()
+        && durable < plan.cohort()
+        && roster.attempt() < MAX_ATTEMPTS_FOR_ALL_SITES
+        && tasks.values().stream().anyMatch(task -> task.state() instanceof SiteState.Dropped)) {
+      return abort(next.excusing(), now, closing, false, tasks, effects);
+    }
     if (durable < plan.quorum()) {
       String reason = closing + " of a quorum of " + plan.quorum();
       Roster counted = excuses(roster.attempt(), tasks) ? next.excusing() : next;
       return abort(counted, now, reason, isLast(roster, tasks), tasks, effects);
-    }
-    if (plan.asksLostSitesAgain()
-        && durable < plan.cohort()
-        && roster.attempt() < MAX_ATTEMPTS_WITH_QUORUM
-        && tasks.values().stream().anyMatch(task -> task.state() instanceof SiteState.Dropped)) {
-      return abort(next.excusing(), now, closing, false, tasks, effects);
     }
     return close(next, now, closing, tasks, effects);
   }

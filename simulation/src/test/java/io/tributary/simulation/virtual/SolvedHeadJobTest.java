@@ -397,4 +397,16 @@ class SolvedHeadJobTest extends VirtualFederation {
             UnequalReviews.simulate(job, 0, directory.resolve("calm"), Optional.empty())
                 .modelDigest());
   }
+
+  @Test
+  void aMaskedSolveHasAllSitesThoughTheCohortIsSmaller() throws IOException {
+    withholdLosses();
+    submit(
+        UnequalReviews.job(directory, HEAD_ONLY, "privacy: {masked: true}, round: {cohort: 3}"), 4);
+    assertCompletesAndReplays();
+    assertThat(records().get(1).sites())
+        .extracting(RoundRecord.Site::state)
+        .containsOnly("folded")
+        .hasSize(4);
+  }
 }

@@ -355,7 +355,7 @@ public final class SiteMasks {
   private static ChunkSet lacking(Run run, List<Contribution> set, JobSpec job)
       throws StatementException {
     require(
-        set.size() >= job.round().quorum() && set.size() <= job.round().cohort(),
+        set.size() >= job.round().quorum() && set.size() <= Exchanges.mostSites(job),
         "the set has %d updates, but quorum and cohort are %d and %d"
             .formatted(set.size(), job.round().quorum(), job.round().cohort()));
     ChunkSet lacking = ChunkSet.all(set.size());

@@ -26,7 +26,7 @@ public final class Membership {
   private final EjectedSites ejected;
   private final Set<SiteName> seen = new HashSet<>();
   private final Set<SiteName> connected = new HashSet<>();
-  private Mode mode = Mode.SIMULATED;
+  private volatile Mode mode = Mode.SIMULATED;
   private Supplier<Set<SiteName>> register = Set::of;
   private Set<SiteName> enrolled = Set.of();
 

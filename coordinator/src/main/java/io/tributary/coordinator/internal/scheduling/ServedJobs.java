@@ -6,7 +6,6 @@ import static io.tributary.common.config.UserErrorException.refused;
 import com.google.protobuf.ByteString;
 import io.tributary.common.algorithm.Custom;
 import io.tributary.common.audit.Audit;
-import io.tributary.common.base.KnownFallbacks;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
@@ -160,13 +159,13 @@ public final class ServedJobs implements Jobs {
 
   @Override
   public CompletableFuture<JobView> submit(JobSpec job) {
-    List<JobSpec> fallbacks = KnownFallbacks.of(job);
+    List<JobSpec> fallbacks = defaults.fallbacksOf(job);
     return ask(() -> statuses.answer(add(job, fallbacks, ownUser())));
   }
 
   @Override
   public CompletableFuture<JobView> submit(JobSpec job, String submitter) {
-    return submit(job, KnownFallbacks.of(job), submitter);
+    return submit(job, defaults.fallbacksOf(job), submitter);
   }
 
   @Override
@@ -176,7 +175,7 @@ public final class ServedJobs implements Jobs {
 
   @Override
   public CompletableFuture<JobView> submitOrGoOn(JobSpec job) {
-    return submitOrGoOn(job, defaults.isDeployed() ? KnownFallbacks.of(job) : List.of());
+    return submitOrGoOn(job, defaults.fallbacksOf(job));
   }
 
   /** The same with the fallbacks that a new job gets. */

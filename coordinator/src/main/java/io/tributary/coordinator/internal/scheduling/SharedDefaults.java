@@ -1,6 +1,7 @@
 package io.tributary.coordinator.internal.scheduling;
 
 import io.tributary.common.audit.Audit;
+import io.tributary.common.base.KnownFallbacks;
 import io.tributary.common.base.Submission;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.RoundRules;
@@ -78,9 +79,9 @@ final class SharedDefaults {
     }
   }
 
-  /** Simulated sites are never older. */
-  boolean isDeployed() {
-    return membership.isDeployed();
+  /** Those of a job that was read in this process; on any thread. Simulated sites need none. */
+  List<JobSpec> fallbacksOf(JobSpec job) {
+    return membership.isDeployed() ? KnownFallbacks.of(job) : List.of();
   }
 
   boolean holdsAny() {
