@@ -19,8 +19,13 @@ public final class JobRounds {
 
   /** Returns how many of its rounds a job has completed. */
   public static int done(Ledger ledger, JobRow job) {
+    return done(ledger, job, ledger.head(job.runId()));
+  }
+
+  /** The same for a caller that has read the job's newest model. */
+  public static int done(Ledger ledger, JobRow job, Optional<ModelRow> newest) {
     if (!Exchanges.areIn(job.spec())) {
-      return ledger.head(job.runId()).map(ModelRow::round).orElse(0);
+      return newest.map(ModelRow::round).orElse(0);
     }
     List<String> records = ledger.records(job.runId());
     try {

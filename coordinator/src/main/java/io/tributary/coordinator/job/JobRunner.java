@@ -5,7 +5,6 @@ import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.RoundRules;
@@ -1126,9 +1125,7 @@ public final class JobRunner {
         context.job().name(),
         state.toString(),
         reason == null ? heldOut.map(RoundRecord.HeldOut::whyNoLoss).orElse(null) : reason,
-        Exchanges.areIn(context.spec())
-            ? JobRounds.done(context.ledger(), context.job())
-            : published.map(ModelRow::round).orElse(0),
+        JobRounds.done(context.ledger(), context.job(), published),
         history.initialLoss(),
         heldOut.map(RoundRecord.HeldOut::loss).orElse(null),
         kept.filter(any -> completed)

@@ -2,6 +2,7 @@ package io.tributary.coordinator.internal.sites;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tributary.common.base.NewDefault;
 import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
@@ -24,6 +25,7 @@ class SiteVersionTest {
     String yaml = "{name: a, rounds: 1, model: {from: a, tuning: {%s}}}".formatted(tuning);
     return UnresolvedJob.of(yaml.getBytes(StandardCharsets.UTF_8), "the job")
         .orElseThrow()
+        .without(NewDefault.Release.D3DFAFFE.unknownToSites())
         .resolved(TransformerConfig.preset("gpt-tiny").edit().base(base).build(), null, () -> 2);
   }
 
