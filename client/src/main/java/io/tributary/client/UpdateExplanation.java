@@ -5,8 +5,8 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.tributary.client.internal.analysis.AnalysisHistory;
 import io.tributary.client.internal.analysis.SiteAnalysis;
+import io.tributary.client.internal.consent.HeadSumsReview;
 import io.tributary.client.internal.consent.PolicyChecks;
-import io.tributary.client.internal.consent.ReviewOpening;
 import io.tributary.client.internal.consent.TrustedSites;
 import io.tributary.client.internal.privacy.Budgets;
 import io.tributary.client.internal.privacy.SpendAccount;
@@ -528,7 +528,7 @@ public record UpdateExplanation(
         PolicyChecks.modelDigest(offered),
         null,
         null,
-        Exchanges.areIn(job) ? ReviewOpening.ofExchanges(job) : null);
+        Exchanges.areIn(job) ? HeadSumsReview.sentences(job) : null);
   }
 
   private static Message explain(Descriptor message) {

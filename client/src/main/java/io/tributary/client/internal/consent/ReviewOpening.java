@@ -76,7 +76,7 @@ public final class ReviewOpening {
               ? List.of("The job only evaluates a model, so no model update leaves.")
               : Exchanges.areAllOf(job) ? List.of() : ofUpdates(job, leaving));
       if (Exchanges.areIn(job)) {
-        sentences.addAll(ofExchanges(job));
+        sentences.addAll(HeadSumsReview.sentences(job));
       }
       sentences.add(ofEvaluations(job, leaving));
       if (job.protectsRecords()) {
@@ -144,21 +144,6 @@ public final class ReviewOpening {
             Exchanges.most(job),
             Exchanges.mostBytes(job))
         : null;
-  }
-
-  /** The same in sentences, for a job that has them. */
-  public static List<String> ofExchanges(JobSpec job) {
-    return List.of(
-        String.format(
-            Locale.ROOT,
-            "To solve the model's last layer, exact sums leave in each of up to %,d exchanges, with up to %,d bytes each. They are the number of records of each class, sums of the model's vectors of the records (their mean, spread, gradient and curvature), and those losses that this site's policy lets leave.",
-            Exchanges.most(job),
-            Exchanges.mostBytes(job)),
-        job.masksUpdates()
-            ? "With secure aggregation, a coordinator that follows the protocol sees only the totals of at least %s sites."
-                .formatted(job.round().quorum())
-            : "The coordinator sees this site's own sums: there is no secure aggregation.",
-        "The sums have no noise. They show the vector of a record that is alone in its class, and can reveal others. A vector can betray its text or image.");
   }
 
   private static String ofEvaluations(JobSpec job, UpdateExplanation leaving) {

@@ -1,0 +1,25 @@
+package io.tributary.client.internal.consent;
+
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.job.JobSpec;
+import java.util.List;
+import java.util.Locale;
+
+/** Tells a steward what leaves the site in the exchanges that solve a head. */
+public final class HeadSumsReview {
+  private HeadSumsReview() {}
+
+  public static List<String> sentences(JobSpec job) {
+    return List.of(
+        String.format(
+            Locale.ROOT,
+            "To solve the model's last layer, exact sums leave in each of up to %,d exchanges, with up to %,d bytes each. They are the number of records of each class, sums of the model's vectors of the records (their mean, spread, gradient and curvature), and those losses that this site's policy lets leave.",
+            Exchanges.most(job),
+            Exchanges.mostBytes(job)),
+        job.masksUpdates()
+            ? "With secure aggregation, a coordinator that follows the protocol sees only the totals of at least %s sites."
+                .formatted(job.round().quorum())
+            : "The coordinator sees this site's own sums: there is no secure aggregation.",
+        "The sums have no noise. They show the vector of a record that is alone in its class, and can reveal others. A vector can betray its text or image.");
+  }
+}
