@@ -21,7 +21,7 @@ public record ClientStatus(
     long bytesReceived,
     long bytesSent,
     int headExchange) {
-  /** Of a site that is not solving a head. */
+  /** Creates the status of a site that is not solving a head. */
   public ClientStatus(
       String site,
       Doing doing,

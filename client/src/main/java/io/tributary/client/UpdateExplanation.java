@@ -124,7 +124,7 @@ public record UpdateExplanation(
     Statistics statistics,
     AnalysisExplanation analysis,
     List<String> headSums) {
-  /** Of a job that solves no head. */
+  /** Creates the explanation for a job that solves no head. */
   public UpdateExplanation(
       String site,
       String job,

@@ -43,7 +43,7 @@ final class BaselineTraining {
   private final TrainingEngine engine;
   private final ScoringProgress progress;
 
-  /** Of all that have been validated, the checkpoint with the lowest loss. */
+  /** The checkpoint with the lowest validation loss so far. */
   private @Nullable Checkpoint lowest;
 
   /** The newest moving average, which has the least noise of its batches. */

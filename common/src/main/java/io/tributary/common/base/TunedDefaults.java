@@ -42,7 +42,7 @@ public final class TunedDefaults {
   /** Each image is encoded once, so further steps cost next to nothing. */
   private static final int STEPS_OF_IMAGE_HEAD = 60;
 
-  /** Of MiniLM, on which the rates were chosen. */
+  /** The hidden size of MiniLM, on which the learning rates were chosen. */
   private static final double MEASURED_WIDTH = 384;
 
   private TunedDefaults() {}

@@ -19,7 +19,7 @@ public final class Exchanges {
   public static final String CANNOT_SOLVE =
       "local.head is solved, which needs a new head on model.from and plain FedAvg, without DP-SGD, bounds or server momentum: leave it out, or see docs/design/solved-head.md";
 
-  /** Of more sites than this, or than the cohort, a solve takes a sample. */
+  /** A solve samples at most this many sites, unless the cohort is larger. */
   private static final int SAMPLED_SITES = 200;
 
   private Exchanges() {}

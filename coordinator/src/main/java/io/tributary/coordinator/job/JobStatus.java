@@ -105,7 +105,7 @@ public record JobStatus(
     }
   }
 
-  /** Of a job that is not solving its head. */
+  /** Creates the status of a job that is not solving its head. */
   public JobStatus(
       String job,
       String state,

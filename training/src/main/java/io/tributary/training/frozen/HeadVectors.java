@@ -111,7 +111,7 @@ public final class HeadVectors implements AutoCloseable {
     return Objects.requireNonNullElse(batch.image(sequence).original(), batch.image(sequence));
   }
 
-  /** Of a large site, a tagger reads every so many texts, and each counts for so many. */
+  /** Returns k: at a large site, a tagger encodes every k-th text and gives it weight k. */
   private int stride(ExampleSource data) {
     double words =
         (double) data.trainingCount() * data.heldOutTargets() / Math.max(1, data.heldOut().count());
