@@ -10,7 +10,6 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.receipts.StatementException;
-import io.tributary.common.runtime.ResidentMemory;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.tls.SiteName;
@@ -77,9 +76,6 @@ import org.slf4j.event.Level;
 public final class JobRunner {
   private static final Logger LOG = LoggerFactory.getLogger(JobRunner.class);
 
-  /** How old the peak of memory in a status may be. */
-  private static final long PEAK_MILLIS = 5_000;
-
   /** A site that waits for an answer sends no more than these; of others the rest is ignored. */
   static final int MAX_HELD = 4;
 
@@ -96,11 +92,10 @@ public final class JobRunner {
   private final TaskMessages messages;
   private final RoundHistory history;
   private final BoundedSites bounded;
+  private final JobReporter reporter;
   private final SortedSet<SiteName> connected = new TreeSet<>();
   private final CompletableFuture<JobSummary> done = new CompletableFuture<>();
   private final long startedMillis;
-  private Long peakBytes;
-  private long peakReadMillis;
   private Optional<Phase> open = Optional.empty();
   private Optional<Halt> halt = Optional.empty();
   private Runnable cancelGathering; // while named members are waited for; else null
@@ -178,6 +173,7 @@ public final class JobRunner {
     this.history = new RoundHistory(context);
     this.bounded = new BoundedSites(ledger, job);
     this.startedMillis = context.now();
+    this.reporter = new JobReporter(context, history, bounded, startedMillis);
     this.initialQuorum = job.spec().round().quorum();
   }
 
@@ -1102,123 +1098,25 @@ public final class JobRunner {
     open = Optional.empty();
     LOG.info("job={} {}{}", context.runId(), outcome, why == null ? "" : ": " + why);
     try {
-      boolean unusedFirst = done.complete(summary());
+      boolean unusedFirst = done.complete(reporter.summary(state, reason, head));
     } catch (RuntimeException | Error e) {
       LOG.error("job={} has no summary", context.runId(), e);
       boolean unusedFirst = done.completeExceptionally(e);
     }
   }
 
-  // ---- what people are told ----
-
-  private JobSummary summary() {
-    // The newest published model, also of a job that is over and whose files are not looked at.
-    Optional<ModelRow> published =
-        head.map(model -> new ModelRow(model.round(), model.digest(), Optional.empty()))
-            .or(() -> context.ledger().head(context.runId()));
-    boolean completed = state == ShownState.COMPLETED;
-    Optional<RoundRecord> kept = history.best().kept(completed);
-    Optional<RoundRecord.HeldOut> heldOut =
-        kept.filter(record -> completed || JobRounds.describes(record, context.job(), published))
-            .map(RoundRecord::heldOut);
-    return new JobSummary(
-        context.job().name(),
-        state.toString(),
-        reason == null ? heldOut.map(RoundRecord.HeldOut::whyNoLoss).orElse(null) : reason,
-        JobRounds.done(context.ledger(), context.job(), published),
-        history.initialLoss(),
-        heldOut.map(RoundRecord.HeldOut::loss).orElse(null),
-        kept.filter(any -> completed)
-            .map(RoundRecord::modelDigest)
-            .or(() -> published.map(ModelRow::digest))
-            .orElse(null),
-        head.map(model -> model.weights().toAbsolutePath().getParent().toString()).orElse(null),
-        context.gateway().bytesUp(),
-        context.gateway().bytesDown(),
-        seconds(),
-        history.overheadSecondsMedian(),
-        peakResidentBytes(),
-        heldOut.map(RoundRecord.HeldOut::scores).orElse(null),
-        history.best().remark(completed));
-  }
-
   /** The job as it stands now. */
   public JobStatus status() {
-    boolean gathering = cancelGathering != null && !isHalted();
-    return new JobStatus(
-        context.job().name(),
-        state.toString(),
-        gathering
-            ? "waits for its members " + missingMembers()
-            : roundDriver()
-                .flatMap(RoundDriver::opening)
-                .map(opening -> opening.obstacles(true))
-                .or(this::absence)
-                .orElse(reason),
-        jobRound(),
-        context.spec().rounds(),
-        open.map(phase -> phase.state().attempt()).orElse(null),
-        open.map(phase -> phase.state().label()).orElse(null),
-        gathering
-            ? new JobStatus.Waiting(
-                connected.size(),
-                connected.size() + missingMembers().size(),
-                Math.max(
-                    0, startedMillis + context.spec().round().startWaitMillis() - context.now()))
-            : open.flatMap(Phase::waiting).orElse(null),
-        head.map(ModelReference::digest).orElse(null),
-        bounded.among(sites()),
-        history.recent(),
-        context.gateway().bytesUp(),
-        context.gateway().bytesDown(),
-        seconds(),
-        recentPeakBytes(),
-        context.spec().analysis() == null ? null : true,
-        stageInWork()
-            .filter(stage -> stage.isExchange() && !done.isDone())
-            .map(Stage::exchange)
-            .orElse(null));
-  }
-
-  /** A live page asks every second, and to read it is nearly half the cost of a status. */
-  private Long recentPeakBytes() {
-    if (peakBytes == null || context.now() - peakReadMillis >= PEAK_MILLIS) {
-      peakBytes = peakResidentBytes();
-      peakReadMillis = context.now();
-    }
-    return peakBytes;
-  }
-
-  /** Every site that is connected or has a task, in the order of names. */
-  private List<JobStatus.Site> sites() {
-    SiteTasks tasks = open.map(phase -> phase.state().tasks()).orElse(SiteTasks.EMPTY);
-    SortedSet<SiteName> names = new TreeSet<>(connected);
-    names.addAll(tasks.keySet());
-    names.addAll(absent.keySet());
-    SiteTasks refused =
-        roundDriver()
-            .map(driver -> driver.state().roster().excluded())
-            .orElse(SiteTasks.EMPTY); // in an earlier attempt
-
-    return names.stream()
-        .map(
-            site ->
-                JobStatus.Site.of(
-                    site,
-                    connected.contains(site),
-                    Optional.ofNullable(tasks.getOrDefault(site, refused.get(site))),
-                    Optional.ofNullable(absent.get(site))
-                        .or(() -> context.progress().reason(site))))
-        .toList();
-  }
-
-  private double seconds() {
-    return (context.now() - startedMillis) / 1000.0;
-  }
-
-  /** Most bytes of the process that were resident at once, or null where there is no Linux. */
-  private static Long peakResidentBytes() {
-    long bytes = ResidentMemory.peakBytes();
-    return bytes == 0 ? null : bytes;
+    return reporter.status(
+        new JobReporter.Position(
+            state,
+            absence().orElse(reason),
+            jobRound(),
+            stageInWork().filter(any -> !done.isDone()),
+            open,
+            head,
+            connected,
+            absent,
+            cancelGathering != null && !isHalted() ? missingMembers() : List.of()));
   }
 }
