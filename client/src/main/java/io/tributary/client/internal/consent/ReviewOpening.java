@@ -7,6 +7,7 @@ import io.tributary.client.internal.terms.MetricNames;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.DraftedSettings;
 import io.tributary.common.page.Sheet;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -85,6 +86,7 @@ public final class ReviewOpening {
                 .formatted(
                     Sheet.number(job.privacy().epsilon()),
                     PrivacyAccount.shown(job.privacy().delta())));
+        DraftedSettings.caveat(DraftedSettings.of(job)).ifPresent(sentences::add);
       }
       sentences.add(
           job.model().external() == null

@@ -22,6 +22,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.DraftedSettings;
 import io.tributary.common.privacy.Accountant;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.store.HomeLock;
@@ -406,11 +407,7 @@ public final class SpendAccount {
             plan.rounds(),
             plan.sigma(),
             plan.judgeSigma()));
-    if (job.data().features() != null) {
-      lines.add(
-          "If the job's ranges, means, deviations or values came out of the sites' data, as by `job"
-              + " new`, epsilon does not cover them.");
-    }
+    DraftedSettings.caveat(DraftedSettings.of(job)).ifPresent(lines::add);
     if (file == null) {
       lines.add(
           "The split is drawn when the site first starts: counts and noise will differ a little.");
