@@ -117,6 +117,13 @@ final class DoctorCommand extends Verb {
   private boolean selfTest;
 
   @Option(
+      names = "--report",
+      paramLabel = "FILE",
+      description =
+          "With --self-test: also time wide layers on each GPU, and write the results to a new file, without paths, user or host names.")
+  private Path reportFile;
+
+  @Option(
       names = "--job",
       description =
           "A job's YAML file: estimate its memory from its model's config.json, without the weights. With --config: on that site's engine.")
@@ -138,6 +145,12 @@ final class DoctorCommand extends Verb {
 
   @Override
   public Integer call() {
+    if (reportFile != null) {
+      if (!selfTest) {
+        throw usage("--report goes with --self-test");
+      }
+      ReportFile.requireNew(reportFile);
+    }
     if (job != null) {
       return examineJob();
     }
@@ -181,6 +194,9 @@ final class DoctorCommand extends Verb {
     }
     LiveLine.show(() -> Activity.waiting("waiting up to 20 s for nvidia-smi"));
     EngineReport engines = new EngineReport(trials, engine(), cards.get(), selfTest);
+    if (reportFile != null) {
+      engines.timeFineTuning();
+    }
     int exitCode = 0;
     if (TrainingEngine.missingLibrary().isPresent()) {
       facts.put("backend", "none: " + TrainingEngine.missingLibrary().get());
@@ -218,7 +234,12 @@ final class DoctorCommand extends Verb {
               : "FAILED: " + String.join(", ", failures));
       exitCode = failures.isEmpty() ? 0 : UserErrorException.Kind.FAILED.exitCode();
     }
-    print(facts, engines.advice());
+    List<String> advice = new ArrayList<>(engines.advice());
+    if (reportFile != null) {
+      ReportFile.write(reportFile, facts, engine().map(EngineRules::python));
+      advice.add("The report is in " + reportFile + ". Nothing was sent.");
+    }
+    print(facts, advice);
     return exitCode;
   }
 

@@ -23,6 +23,7 @@ final class EngineReport {
   private final List<String> advice = new ArrayList<>();
   private final List<String> failures = new ArrayList<>();
   private final List<TrialResult> ofDl4j = new ArrayList<>();
+  private final List<Integer> gpusOfDl4j = new ArrayList<>();
   private final EngineTrials trials;
   private final EngineRules rules;
   private final boolean wantsPyTorch;
@@ -77,6 +78,9 @@ final class EngineReport {
             () -> trials.dl4j(card, OptionalInt.of(index)));
     if (trials.dl4jHasCuda()) {
       ofDl4j.add(dl4j);
+      if (!card.excludesDl4j()) {
+        gpusOfDl4j.add(index);
+      }
     } else if (!card.excludesDl4j()) {
       facts.put(
           "dl4j on card " + index, "not in this build, which runs on the CPU; one with -Pcuda may");
@@ -96,6 +100,13 @@ final class EngineReport {
     } else if (!dl4j.passed()) {
       advice.add(
           "No engine can use GPU " + index + " yet: docs/how-to/gpu.md says what to install.");
+    }
+  }
+
+  /** Also where the first trial has failed, because fine-tuning needs fewer of ND4J's kernels. */
+  void timeFineTuning() {
+    for (int gpu : gpusOfDl4j) {
+      note("wide layers on card " + gpu, true, () -> trials.wideFineTuning(gpu));
     }
   }
 

@@ -1,6 +1,7 @@
 package io.tributary.cli.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tributary.client.process.EngineRules;
 import io.tributary.client.process.EngineTrials;
@@ -9,6 +10,7 @@ import io.tributary.training.DeviceReport;
 import io.tributary.training.GpuCard;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -16,6 +18,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 class DoctorCommandTest {
@@ -37,6 +40,11 @@ class DoctorCommandTest {
     @Override
     public TrialResult dl4j(OptionalInt gpu) {
       return ofDl4j;
+    }
+
+    @Override
+    public TrialResult wideFineTuning(int gpu) {
+      return new TrialResult(true, "9 tokens/s in " + System.getProperty("user.dir"));
     }
 
     @Override
@@ -110,6 +118,36 @@ class DoctorCommandTest {
     assertThat(ran.out())
         .contains(
             "dl4j on card 0    no: exit code 134", "No engine can use GPU 0", "device: 'cuda:1'");
+  }
+
+  @Test
+  void aReportNamesNoPathUserOrHost() {
+    assertThat(
+            ReportFile.hide(
+                "ann@gpu7.clinic.example cannot open /srv/Ward 3/a.so, C:\\Users\\x and '/opt/b': 9 tokens/s",
+                List.of("ann", "GPU7", "/srv/Ward 3", "/", "")))
+        .isEqualTo("[hidden]@[hidden] cannot open [hidden], [hidden] and '[hidden]': 9 tokens/s");
+  }
+
+  @Test
+  void aReportNeedsANewFileInADirectory(@TempDir Path directory) {
+    for (Path file : List.of(directory, directory.resolve("missing/report.txt"))) {
+      assertThatThrownBy(() -> ReportFile.requireNew(file))
+          .hasMessageContaining("must be a new file");
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void aFailedSelfTestStillWritesItsReportWithTheSpeeds(@TempDir Path directory) {
+    Path file = directory.resolve("report.txt");
+    EngineTrials trials = new OnCards(new TrialResult(false, "no kernel"));
+    Ran ran = run(trials, DoctorCommandTest::report, "--self-test", "--report", file.toString());
+    assertThat(ran.exitCode()).isOne();
+    assertThat(file)
+        .content()
+        .contains("driver 580.1", "no kernel", "wide layers on card 0 yes: 9 tokens/s", "FAILED")
+        .doesNotContain("wide layers on card 1", "no-python", System.getProperty("user.dir"));
   }
 
   @Test

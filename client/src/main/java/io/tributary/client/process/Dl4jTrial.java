@@ -40,40 +40,51 @@ final class Dl4jTrial {
   private static final Pattern COMPILER_OPTIONS =
       Pattern.compile("(--add-exports|-XX:CompileCommand|-XX:TieredStopAtLevel)=.*");
 
+  /** What is tried. */
+  enum Part {
+    ALL_ENGINES,
+    WIDE_FINE_TUNING
+  }
+
   private Dl4jTrial() {}
 
   /** Computes, and answers in the directory that it is told. */
   public static void main(String[] arguments) throws IOException {
     Path scratch = Path.of(arguments[0]);
-    Files.writeString(scratch.resolve(ANSWER), Json.of(TrialResult.of(() -> compute(scratch))));
+    Part part = Part.valueOf(arguments[1]);
+    Files.writeString(
+        scratch.resolve(ANSWER), Json.of(TrialResult.of(() -> compute(scratch, part))));
     System.exit(0); // whatever threads the backend has left
   }
 
-  private static String compute(Path scratch) throws IOException {
+  private static String compute(Path scratch, Part part) throws IOException {
     String backend = DeviceReport.read().backend();
     if (TrainingEngine.builtForCuda() && !backend.contains("CUDA")) {
       throw failed("ND4J has taken its backend " + backend + " in place of CUDA");
+    }
+    if (part == Part.WIDE_FINE_TUNING) {
+      return LoraTrial.run(scratch, LoraTrial.Size.WIDE);
     }
     return String.format(
         Locale.ROOT,
         "ND4J on %s; %s; %s",
         backend,
         TrialSteps.run(scratch, own -> own).verdict(),
-        LoraTrial.run(scratch));
+        LoraTrial.run(scratch, LoraTrial.Size.USUAL));
   }
 
-  static TrialResult run(OptionalInt gpu) {
+  static TrialResult run(OptionalInt gpu, Part part) {
     return TrialResult.of(
         () -> {
           try (ScratchDirectory scratch = ScratchDirectory.create("trial")) {
-            ProcessBuilder java = new ProcessBuilder(command(scratch.path()));
+            ProcessBuilder java = new ProcessBuilder(command(scratch.path(), part));
             gpu.ifPresent(index -> showOnly(index, java.environment()));
             return answer(java, scratch, LIMIT);
           }
         });
   }
 
-  private static List<String> command(Path scratch) {
+  private static List<String> command(Path scratch, Part part) {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(
@@ -94,7 +105,8 @@ final class Dl4jTrial {
             "-cp",
             System.getProperty("java.class.path"),
             Dl4jTrial.class.getName(),
-            scratch.toString()));
+            scratch.toString(),
+            part.name()));
     return command;
   }
 

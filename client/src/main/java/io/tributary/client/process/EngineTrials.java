@@ -19,7 +19,7 @@ public interface EngineTrials {
 
         @Override
         public TrialResult dl4j(OptionalInt gpu) {
-          return Dl4jTrial.run(gpu);
+          return Dl4jTrial.run(gpu, Dl4jTrial.Part.ALL_ENGINES);
         }
 
         @Override
@@ -47,6 +47,11 @@ public interface EngineTrials {
               + (dl4jHasCuda() ? "; install the usual build, without -Pcuda" : ""));
     }
     return dl4jHasCuda() ? dl4j(gpu) : new TrialResult(false, "this build runs on the CPU");
+  }
+
+  /** Checks and times DL4J's fine-tuning alone, on layers as wide as a real model's. */
+  default TrialResult wideFineTuning(int gpu) {
+    return Dl4jTrial.run(OptionalInt.of(gpu), Dl4jTrial.Part.WIDE_FINE_TUNING);
   }
 
   /** Tries PyTorch on {@code cpu}, {@code cuda} or {@code cuda:N}. */

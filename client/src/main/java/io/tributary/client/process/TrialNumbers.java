@@ -19,7 +19,7 @@ import java.util.Random;
  */
 record TrialNumbers(Map<String, List<Double>> byName) {
   /** Leaves room for TF32, whose 10 bits NVIDIA's libraries may use in place of float32's 23. */
-  private static final double TOLERANCE = 1e-2;
+  static final double TOLERANCE = 1e-2;
 
   private static final int PROJECTIONS = 6;
 
@@ -58,7 +58,7 @@ record TrialNumbers(Map<String, List<Double>> byName) {
         difference = Math.hypot(difference, found.get(i) - entry.getValue().get(i));
         norm = Math.hypot(norm, entry.getValue().get(i));
       }
-      worst = Math.max(worst, tolerated(entry.getKey(), difference / norm));
+      worst = Math.max(worst, tolerated(entry.getKey(), difference / norm, TOLERANCE));
     }
     return worst;
   }
@@ -70,15 +70,15 @@ record TrialNumbers(Map<String, List<Double>> byName) {
   }
 
   /** Returns a relative difference, and throws if it is too large or no number. */
-  static double tolerated(String what, double difference) {
-    if (Double.isNaN(difference) || difference > TOLERANCE) {
+  static double tolerated(String what, double difference, double tolerance) {
+    if (Double.isNaN(difference) || difference > tolerance) {
       throw failed(
           String.format(
               Locale.ROOT,
               "it computes wrongly: %s differs from the CPU's by %.1e of its norm, and %.0e is allowed",
               what,
               difference,
-              TOLERANCE));
+              tolerance));
     }
     return difference;
   }

@@ -26,8 +26,18 @@ class LoraTrialTest {
   @Test
   @Tag("slow")
   void bothBackEndsPassTheTrialHere(@TempDir Path scratch) throws IOException {
-    assertThat(LoraTrial.run(scratch))
+    assertThat(LoraTrial.run(scratch, LoraTrial.Size.USUAL))
+        .contains("in the default precision")
         .containsPattern("within \\d\\.\\de-0[5-8] .* [\\d,]+ tokens/s on nd4j and [\\d,]+ on cpu");
+  }
+
+  @Test
+  void theDefaultPrecisionMayDifferMoreThanFloat32ButNotByATenth() {
+    assertThat(LoraTrial.roundedVerdict(layout, step(2.04, 9), step(2, 1))).contains("2.0e-02");
+    assertThatThrownBy(() -> LoraTrial.verdict(layout, step(2.04, 9), step(2, 1)))
+        .hasMessageContaining("in float32");
+    assertThatThrownBy(() -> LoraTrial.roundedVerdict(layout, step(2.2, 9), step(2, 1)))
+        .hasMessageContaining("in the default precision");
   }
 
   @Test
