@@ -924,12 +924,47 @@ class Federation:
                 print("The first weights are drawn anew. tributary.save keeps pretrained ones.", file=sys.stderr)
         text = _job_text(job, block)
         if block or not _names_pretrained(text):
-            return self._ask("POST", "jobs", body=text)["job"]
+            return self._submit_text(text)
         if not isinstance(job, dict):
             return self._submit_pretrained(Path(job))
         with tempfile.TemporaryDirectory() as scratch:
             Path(scratch, "job.yaml").write_text(text, encoding="utf-8")
             return self._submit_pretrained(Path(scratch, "job.yaml"))
+
+    def _submit_text(self, text: str) -> str:
+        """A request without an answer may still start the job. It is repeated, since a name is taken only once."""
+        earlier = None
+        unanswered, deadline = False, time.monotonic() + _AWAY_SECONDS
+        while True:
+            try:
+                if earlier is None:
+                    earlier = {job["job"] for job in self.jobs()}
+                job = self._ask("POST", "jobs", body=text)
+                break
+            except Error as failure:
+                taken = re.match(r"this home already has a job (\S+),", str(failure))
+                if unanswered and taken and taken[1] not in (earlier or ()):
+                    return taken[1]
+                late = time.monotonic() > deadline
+                busy = type(failure.__cause__) is ConnectionError  # the status 503
+                if failure.__cause__ is None or (earlier is None and (late or not busy)):
+                    raise
+                if late:
+                    raise Error(
+                        f"{self.url} has stopped answering, and may have taken the job: jobs() tells. Submit it again"
+                        " only under the same name, so that it cannot run twice"
+                    ) from failure
+                unanswered = earlier is not None
+                time.sleep(1)
+        return self._submitted(job)
+
+    @staticmethod
+    def _submitted(job: dict) -> str:
+        """Names the job's unknown sites. It prints them, since a filter could turn a warning into a failure."""
+        for site, why in job.get("missingSites", {}).items():
+            if why.startswith("no site of this name"):
+                print(f"warning: {site}: {why}", file=sys.stderr)
+        return str(job["job"])
 
     def _submit_pretrained(self, file: Path) -> str:
         """The admin API takes resolved jobs only. The command resolves `model.from`, and uploads the base model."""
@@ -950,7 +985,7 @@ class Federation:
         )
         if done.returncode:
             raise Error(_complaint(done.stderr) or f"`tributary job submit` ended with exit code {done.returncode}")
-        return json.loads(done.stdout)["job"]
+        return self._submitted(json.loads(done.stdout))
 
     def pause(self, job):
         """Holds a job back."""

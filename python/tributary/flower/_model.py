@@ -51,4 +51,4 @@ class FirstModel(_core._Model):
             piece = base64.b64encode(weights[sent : sent + _PIECE_BYTES]).decode()
             sent = federation._ask("POST", "weights", digest, "bytes", sent, body=piece)["bytes"]
         federation._ask("POST", "weights", body=text)
-        return str(federation._ask("POST", "jobs", body=text)["job"])
+        return federation._submit_text(text)

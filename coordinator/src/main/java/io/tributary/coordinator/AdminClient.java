@@ -45,11 +45,13 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
 import org.slf4j.LoggerFactory;
@@ -61,6 +63,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class AdminClient implements JobReader {
   private static final int TIMEOUT_MILLIS = 10_000;
+  private static final Duration SUBMISSION_PATIENCE = Duration.ofMinutes(2);
   private static final int MAX_UPLOAD_QUESTIONS = 200;
   private static final String FORBIDDEN = " (status 403)";
   private static final String NO_FALLBACKS = "the coordinator keeps no fallbacks";
@@ -125,7 +128,9 @@ public final class AdminClient implements JobReader {
     if (job.model().base() != null) {
       upload(job.model().base(), uploaded);
     }
-    return as(offer("/v1/jobs", new Submission(job, fallbacks)), JobView.class);
+    Submission submission = new Submission(job, fallbacks);
+    return new RepeatedSubmission(SUBMISSION_PATIENCE, Duration.ofSeconds(1))
+        .submit(job.name(), this::jobs, () -> as(offer("/v1/jobs", submission), JobView.class));
   }
 
   /** An older coordinator takes no fallbacks, so it gets the first job that it can read. */
@@ -426,6 +431,7 @@ public final class AdminClient implements JobReader {
         return new UserErrorException(kind, code == 403 ? message + FORBIDDEN : message);
       }
     }
-    return failed("the coordinator answers " + code + ": " + message);
+    String answer = "the coordinator answers " + code + ": " + message;
+    return code == 503 ? failed(answer, new RejectedExecutionException()) : failed(answer);
   }
 }

@@ -7,6 +7,7 @@ export const DRAFT_KEY = KEY + ' draft';
 const PASS = 'Tributary-Pass';
 const POLL_MILLIS = 1000;
 const ANSWER_MILLIS = 10000;
+const SUBMIT_MILLIS = 120000;
 
 /** @type {{who: string, may: string[]} | null} */
 let visitor = null;
@@ -44,7 +45,7 @@ export async function ask(path, options) {
   if (response.ok) return response;
   const {error} = await response.json().catch(() => ({error: `no answer (HTTP ${response.status})`}));
   if (response.headers.has(PASS) && path !== 'v1/pass' && pass === localStorage.getItem(KEY)) forget(error);
-  throw new Error(error);
+  throw new Error(error, {cause: response.status});
 }
 
 /**
@@ -66,6 +67,27 @@ export const poll = (path, signal) => call(path, {signal: AbortSignal.any([signa
  */
 export const post = (path, body) =>
   call(path, {method: 'POST', body: typeof body === 'string' ? body : JSON.stringify(body)});
+
+/**
+ * Submits a job whose name is free, and returns that name. A request without an answer may still
+ * start the job. It is repeated, since a name is taken only once.
+ * @param {string} job
+ * @returns {Promise<string>}
+ */
+export async function submit(job) {
+  const deadline = Date.now() + SUBMIT_MILLIS;
+  for (let repeated = false; Date.now() < deadline; repeated = true) {
+    try {
+      return (await post('v1/jobs', job)).job;
+    } catch (error) {
+      const taken = /^this home already has a job (\S+),/.exec(reason(error));
+      if (repeated && taken) return taken[1];
+      if (error instanceof Error && Number(error.cause) <= 500) throw error;
+    }
+    await pause(POLL_MILLIS);
+  }
+  throw new Error('The coordinator has stopped answering, and may have taken the job. Start it again only under the same name, so that it cannot run twice.');
+}
 
 /** Learns what this visitor may do, and returns their name. */
 export async function identify() {

@@ -1,6 +1,6 @@
 // The view that starts a job, or first asks the sites whether they could take part.
 import {Activity} from './activity.js';
-import {call, DRAFT_KEY, jobPath, post, reason} from './api.js';
+import {call, DRAFT_KEY, jobPath, post, reason, submit} from './api.js';
 import {readCatalogue} from './catalogue.js';
 import {button, el, marked, table} from './dom.js';
 import {JobEditor} from './job-editor.js';
@@ -60,10 +60,10 @@ function build(place, templates) {
   async function start() {
     const job = await resolved();
     if (!job) return;
-    const made = await post('v1/jobs', job);
+    const name = await submit(job);
     sessionStorage.removeItem(DRAFT_KEY);
     typed = false;
-    if (!place.hidden) location.hash = 'job=' + made.job;
+    if (!place.hidden) location.hash = 'job=' + name;
   }
 
   async function askSites() {

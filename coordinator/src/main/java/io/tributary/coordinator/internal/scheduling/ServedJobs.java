@@ -243,6 +243,10 @@ public final class ServedJobs implements Jobs {
   }
 
   private JobRow add(JobSpec submitted, List<JobSpec> fallbacks, String submitter) {
+    // This comes first, because a submitter who got no answer asks again and must hear just this.
+    if (ledger.jobNamed(submitted.name()).isPresent()) {
+      throw nameTaken(submitted);
+    }
     requireServing();
     JobSpec job = SummedValues.inNewestFormat(submitted);
     Submission submission = new Submission(job, fallbacks);
@@ -265,14 +269,13 @@ public final class ServedJobs implements Jobs {
             "",
             ByteString.copyFrom(pseudonymKey),
             ports.clock().instant());
-    if (!fallbacks.isEmpty() && ledger.jobNamed(job.name()).isEmpty()) {
+    if (!fallbacks.isEmpty()) {
       new StoredFallbacks(home).keep(row, submission);
     }
     if (!ledger.addJob(row)) {
-      throw refused(
-          "this home already has a job %s, %s: give the new one another name"
-              .formatted(job.name(), described(views.named(job.name()))));
+      throw nameTaken(job);
     }
+    active.membership().refresh();
     if (!submitter.isEmpty()) {
       ledger.keepSubmitter(row.runId(), submitter);
     }
@@ -281,6 +284,12 @@ public final class ServedJobs implements Jobs {
     announce(row);
     startQueued();
     return row(row.runId());
+  }
+
+  private UserErrorException nameTaken(JobSpec job) {
+    return refused(
+        "this home already has a job %s, %s: give the new one another name"
+            .formatted(job.name(), described(views.named(job.name()))));
   }
 
   private JobRow addOrGoOn(JobSpec job, List<JobSpec> fallbacks) {
