@@ -27,7 +27,9 @@ import io.tributary.coordinator.store.EjectedSites;
 import io.tributary.coordinator.store.SpoolEncryption;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -239,6 +241,11 @@ public final class CoordinatorCore {
    */
   public void start(Supplier<Set<SiteName>> enrolled) {
     start(Membership.Mode.SERVING, enrolled);
+  }
+
+  /** Names who knows of expired certificates; before {@link #start}. */
+  void readExpiriesFrom(Supplier<Map<SiteName, Instant>> source) {
+    membership.readExpiriesFrom(source);
   }
 
   void start(Membership.Mode mode, Supplier<Set<SiteName>> enrolled) {

@@ -205,6 +205,7 @@ public final class CoordinatorServer implements AutoCloseable {
       wire.serve(api::remote);
       desk.watch(wire, core.sites()::revoked);
       home.publishEndpoint(wire.port(), admin.port());
+      core.readExpiriesFrom(desk::expired);
       core.start(mode, desk::enrolled);
       serving = true;
       started = true;

@@ -12,16 +12,35 @@ import java.util.List;
  * @param status rounds, sites and losses
  * @param notes sentences on how much data the job reads, and on defaults that it does without;
  *     absent if there are none
+ * @param contributors the sites whose updates were aggregated; absent if there are none
  */
 public record JobDetails(
-    JobView job, JobStatus status, @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> notes) {
-  /** An older coordinator sends no notes. */
+    JobView job,
+    JobStatus status,
+    @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> notes,
+    @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Contributor> contributors) {
+  /**
+   * One site's part in a job.
+   *
+   * @param site its name
+   * @param rounds how many rounds aggregated its update
+   * @param ofRounds how many rounds the job has recorded
+   * @param weightShare its part of each round's total weight after all cuts, averaged over all
+   *     rounds, from 0 to 1; absent if the coordinator does not know it
+   * @param missedRounds such as "2, 5 to 9"; absent if there are none
+   */
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  public record Contributor(
+      String site, int rounds, int ofRounds, Double weightShare, String missedRounds) {}
+
+  /** An older coordinator sends neither notes nor contributors. */
   public JobDetails {
     notes = notes == null ? List.of() : List.copyOf(notes);
+    contributors = contributors == null ? List.of() : List.copyOf(contributors);
   }
 
-  /** Without notes. */
+  /** Without notes and contributors. */
   public JobDetails(JobView job, JobStatus status) {
-    this(job, status, List.of());
+    this(job, status, List.of(), List.of());
   }
 }

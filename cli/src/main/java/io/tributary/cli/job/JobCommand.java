@@ -25,6 +25,7 @@ import io.tributary.coordinator.JobSheet;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.views.JobResults;
 import io.tributary.coordinator.job.BestRound;
+import io.tributary.coordinator.job.DataCoverage;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.store.DeletedJobs;
 import io.tributary.training.jobs.JobChanges;
@@ -36,6 +37,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -109,6 +111,7 @@ final class JobCommand extends Noun {
           (out, spec) -> {
             study(out, spec);
             JobTexts.details(out, job, spec.objective());
+            JobTexts.contributors(out, job, spec);
           });
     }
 
@@ -128,13 +131,24 @@ final class JobCommand extends Noun {
     /** Sets a job going, and follows it if that is wanted. */
     final int start(WaitOptions waiting, Supplier<JobView> start) {
       Duration timeout = waiting.timeout();
-      JobView job = start.get();
+      JobView job;
+      try {
+        job = start.get();
+      } catch (UserErrorException e) {
+        if (!(e.getCause() instanceof TimeoutException)) {
+          throw e;
+        }
+        LiveLine.finish();
+        err().println("tributary: " + e.getMessage());
+        return JobWatch.OUTCOME_UNKNOWN;
+      }
+      JobTexts.unknownSites(err(), job);
       if (!waiting.wanted) {
         printNotes(job);
         return tell(job, JobTexts::line);
       }
       JobTexts.line(err(), job);
-      return await(job.job(), timeout);
+      return conclude(watch(job.job()).await(job, timeout));
     }
 
     private void printNotes(JobView job) {
@@ -146,10 +160,12 @@ final class JobCommand extends Noun {
       }
     }
 
-    final int await(String name, @Nullable Duration timeout) {
-      JobDetails job =
-          new JobWatch(() -> jobs().job(name), () -> !(jobs() instanceof AdminClient), err())
-              .await(timeout);
+    final JobWatch watch(String name) {
+      return new JobWatch(() -> jobs().job(name), () -> !(jobs() instanceof AdminClient), err());
+    }
+
+    /** Prints a job that was followed, and returns the exit code for its state. */
+    final int conclude(JobDetails job) {
       LiveLine.finish();
 
       try {
@@ -216,6 +232,7 @@ final class JobCommand extends Noun {
           checks,
           out -> {
             JobTexts.checks(out, checks, spec.protectsRecords());
+            new DataCoverage(spec).cutWeights().ifPresent(out::println);
             out.printf(
                 "%n%s of %s %s sites could take part; round.quorum is %s. Nothing was"
                     + " trained.%n",
@@ -268,7 +285,7 @@ final class JobCommand extends Noun {
 
     @Override
     public Integer call() {
-      return await(name, WaitOptions.timeout(seconds));
+      return conclude(watch(name).await(WaitOptions.timeout(seconds)));
     }
   }
 

@@ -3,14 +3,18 @@ package io.tributary.cli.job;
 import io.tributary.cli.progress.JobLine;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.internal.scheduling.Membership;
 import io.tributary.coordinator.internal.views.JobResults;
 import io.tributary.coordinator.internal.views.JobViews;
+import io.tributary.coordinator.internal.views.ScoredSites;
+import io.tributary.coordinator.internal.views.SiteShares;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.RoundRecord;
 import java.io.PrintWriter;
@@ -18,6 +22,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 
 /** Jobs as {@code tributary job} prints them for people. */
 final class JobTexts {
@@ -67,6 +72,22 @@ final class JobTexts {
     }
     status(out, details, objective, job.modelDigest());
     missing(out, job);
+  }
+
+  /** Prints each site's rounds and its share of the weight. */
+  static void contributors(PrintWriter out, JobDetails job, JobSpec spec) {
+    if (job.contributors().isEmpty()) {
+      return;
+    }
+    String row = "%-24s %11s %16s  %s%n";
+    out.printf("%n%s%n", SiteShares.legend(spec));
+    out.printf(row, SiteShares.heads().toArray());
+    job.contributors().forEach(site -> out.printf(row, SiteShares.cells(site).toArray()));
+  }
+
+  /** Names the sites of a job that the coordinator has never heard of. */
+  static void unknownSites(PrintWriter out, JobView job) {
+    Membership.strangersOf(job).forEach((site, why) -> out.printf("warning: %s: %s%n", site, why));
   }
 
   /** The job's sites that take no part, or took none. */
@@ -155,7 +176,7 @@ final class JobTexts {
           record.round(),
           record.outcome(),
           loss == null ? "-" : String.format(Locale.ROOT, "%.3f", loss),
-          record.heldOut() == null ? "-" : answered(record.heldOut()),
+          record.heldOut() == null ? "-" : answered(ScoredSites.of(job.job(), record.heldOut())),
           record.modelDigest() == null ? "-" : record.modelDigest());
       dropped(out, record);
       if (loss == null && record.heldOut() != null) {
@@ -176,13 +197,34 @@ final class JobTexts {
         .flatMap(last -> last.sites().stream())
         .filter(site -> site.state().equals("refused"))
         .forEach(site -> out.printf("%s refused: %s%n", site.site(), site.reason()));
-    scores(out, status.history(), modelDigest);
+    scores(out, job.job(), status.history(), modelDigest);
+    shown(
+            status.history().stream()
+                .filter(
+                    record ->
+                        record.heldOut() != null
+                            && record.heldOut().loss() != null
+                            && !record.heldOut().sites().isEmpty())
+                .toList(),
+            modelDigest)
+        .ifPresent(
+            record ->
+                out.printf(
+                    "The scores of round %s cover the validation data of %s.%n",
+                    record.round(), ScoredSites.of(job.job(), record.heldOut()).names()));
   }
 
-  /** Whose data the loss stands on: how many of the sites that were asked. */
-  private static String answered(RoundRecord.HeldOut heldOut) {
-    long answered = heldOut.sites().stream().filter(site -> site.loss() != null).count();
-    return answered + "/" + heldOut.sites().size();
+  /** Returns the record of a model, or else the newest one. */
+  private static Optional<RoundRecord> shown(List<RoundRecord> records, String modelDigest) {
+    return records.stream()
+        .filter(record -> Objects.equals(record.modelDigest(), modelDigest))
+        .reduce((earlier, later) -> later)
+        .or(() -> records.stream().reduce((earlier, later) -> later));
+  }
+
+  /** Whose data the loss stands on: how many of the job's sites. */
+  private static String answered(ScoredSites sites) {
+    return sites.covered().size() + "/" + sites.total();
   }
 
   /** JSON keeps the ledger's own words. */
@@ -200,7 +242,8 @@ final class JobTexts {
   }
 
   /** The scores of every round, and those of one model at every site. */
-  private static void scores(PrintWriter out, List<RoundRecord> history, String modelDigest) {
+  private static void scores(
+      PrintWriter out, JobView job, List<RoundRecord> history, String modelDigest) {
     List<RoundRecord> scored =
         history.stream()
             .filter(record -> record.heldOut() != null && record.heldOut().scores() != null)
@@ -208,11 +251,7 @@ final class JobTexts {
     if (scored.isEmpty()) {
       return;
     }
-    RoundRecord shown =
-        scored.stream()
-            .filter(record -> record.modelDigest().equals(modelDigest))
-            .reduce((earlier, later) -> later)
-            .orElse(scored.get(scored.size() - 1));
+    RoundRecord shown = shown(scored, modelDigest).orElseThrow();
     Scores all = shown.heldOut().scores();
     String heads = all.heads();
     out.printf("%n%s%n%5s%s%n", "validation: " + all.legend(), "round", heads);
@@ -247,8 +286,12 @@ final class JobTexts {
                         all, site.scores().accuracyInterval(), site.scores().aucInterval())));
       }
     }
-    boolean whole = shown.heldOut().sites().stream().allMatch(site -> site.loss() != null);
-    out.println((whole ? "all sites: " : "the sites that answered: ") + all.sentence());
+    out.println(
+        (shown.heldOut().sites().isEmpty()
+                ? "the test data"
+                : ScoredSites.of(job, shown.heldOut()).count())
+            + ": "
+            + all.sentence());
   }
 
   /** The cells of those intervals that the scores of all sites have. */

@@ -16,6 +16,7 @@ import io.tributary.coordinator.job.RoundRecord;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -29,6 +30,9 @@ import org.jspecify.annotations.Nullable;
 final class JobWatch {
   /** How long a coordinator may be away. */
   static final Duration PATIENCE = Duration.ofMinutes(5);
+
+  /** The exit code for a job that may still be running. */
+  static final int OUTCOME_UNKNOWN = 6;
 
   private static final int MAX_NEWS_LENGTH = 1_000;
 
@@ -71,15 +75,49 @@ final class JobWatch {
       case FAILED -> 1;
       case STOPPED -> 4;
       case PAUSED -> 5;
-      default -> 6;
+      default -> OUTCOME_UNKNOWN;
     };
   }
 
   /** Returns the job as it was last seen. */
   JobDetails await(@Nullable Duration timeout) {
+    return follow(coordinator.get(), timeout);
+  }
+
+  /** The same for a job that was just taken, so that no first answer is needed. */
+  JobDetails await(JobView taken, @Nullable Duration timeout) {
+    JobDetails first;
+    try {
+      first = coordinator.get();
+    } catch (UserErrorException e) {
+      first =
+          new JobDetails(
+              taken,
+              new JobStatus(
+                  taken.job(),
+                  ShownState.STARTING.toString(),
+                  null,
+                  taken.round(),
+                  taken.rounds(),
+                  null,
+                  null,
+                  null,
+                  null,
+                  List.of(),
+                  List.of(),
+                  0,
+                  0,
+                  0,
+                  null,
+                  taken.roundsAtMost()));
+    }
+    return follow(first, timeout);
+  }
+
+  private JobDetails follow(JobDetails first, @Nullable Duration timeout) {
     long begun = nanoTime.getAsLong();
     long heard = begun;
-    JobDetails job = coordinator.get();
+    JobDetails job = first;
     CtrlC.advise(
         "The job goes on. Follow it again with `tributary job wait " + job.job().job() + "`.");
     String silence = null;

@@ -1,9 +1,11 @@
 package io.tributary.coordinator.job;
 
 import io.tributary.common.algorithm.LocalTraining;
+import io.tributary.common.algorithm.UnweightedMean;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
+import io.tributary.coordinator.round.Attendance;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashSet;
@@ -151,7 +153,7 @@ public final class DataCoverage {
   public List<String> shortfalls() {
     List<String> lines = new ArrayList<>();
     if (!applies() || trainedIn.isEmpty()) {
-      return lines;
+      return cutWeights().stream().toList();
     }
     double unread =
         sizes.keySet().stream()
@@ -173,16 +175,43 @@ public final class DataCoverage {
     if (idle > 0) {
       lines.add("All data of " + sites(idle) + " that trained in no round stayed unread.");
     }
-    long capped = sizes.values().stream().filter(size -> size >= job.update().maxWeight()).count();
-    if (capped > 0 && job.model().base() != null) {
-      lines.add(
+    cutWeights().ifPresent(lines::add);
+    return lines;
+  }
+
+  /**
+   * Names the sites whose weight has reached its bound. Such a site reports the bound, so the
+   * coordinator does not know its size. Before any update, it gives the low bound of a masked job.
+   */
+  public Optional<String> cutWeights() {
+    if (job.rounds() == 0
+        || job.analysis() != null
+        || Exchanges.areAllOf(job)
+        || job.aggregator() instanceof UnweightedMean) {
+      return Optional.empty();
+    }
+    long max = job.update().maxWeight();
+    if (sizes.isEmpty() && job.masksUpdates()) {
+      return Optional.of(
           String.format(
               Locale.ROOT,
-              "%s reached update.max-weight, %,d: raise it, so that further examples count.",
-              sites(capped),
-              job.update().maxWeight()));
+              "Under secure aggregation a site counts with at most %,d examples: raise update.max-weight if one has more.",
+              max));
     }
-    return lines;
+    List<String> cut =
+        sizes.entrySet().stream()
+            .filter(site -> site.getValue() >= max)
+            .map(Map.Entry::getKey)
+            .toList();
+    return cut.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            String.format(
+                Locale.ROOT,
+                "%s reached update.max-weight, %,d: raise it, so that further examples count. The weight is cut at %s.",
+                sites(cut.size()),
+                max,
+                Attendance.names(cut)));
   }
 
   private String advice() {

@@ -129,7 +129,7 @@ public final class JobMasks {
   }
 
   /** The members that the job names, if it names any. */
-  static List<SiteName> named(JobSpec job) {
+  public static List<SiteName> named(JobSpec job) {
     return Objects.requireNonNullElse(job.privacy().members(), List.<String>of()).stream()
         .map(SiteName::new)
         .toList();

@@ -119,8 +119,13 @@ public record Attendance(SortedMap<SiteName, Standing> sites, int needed, boolea
         MAX_REASONS,
         "; ",
         byReason.entrySet().stream()
-            .map(each -> first(MAX_NAMES, ", ", each.getValue()) + ": " + each.getKey())
+            .map(each -> names(each.getValue()) + ": " + each.getKey())
             .toList());
+  }
+
+  /** Lists the first names, and counts the rest. */
+  public static String names(List<String> sites) {
+    return first(MAX_NAMES, ", ", sites);
   }
 
   private static String first(int max, String separator, List<String> all) {

@@ -18,6 +18,7 @@ import io.tributary.common.page.Routes;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.tls.PeerIdentity;
 import io.tributary.common.wire.AdminHttp;
+import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.Jobs;
 import io.tributary.coordinator.internal.reports.ComparedJobs;
@@ -153,17 +154,13 @@ public final class AdminServer implements PageServer.Subject, AutoCloseable {
     // A job may take other defaults until it has its first model.
     String key = job.runId() + (job.modelDigest() == null ? " " + job.state() : "");
     JobStatus status = status(job);
-    List<Sheet.Section> sections =
-        new ArrayList<>(
-            sheets
-                .computeIfAbsent(key, any -> newSheet.apply(job.job()))
-                .live(job, status, all, words)
-                .sections());
-    books
-        .ledger()
-        .job(job.runId())
-        .ifPresent(row -> sections.addAll(1, JobFigures.notes(views.notes(row, status::history))));
-    return new Sheet(sections);
+    JobDetails details =
+        books
+            .ledger()
+            .job(job.runId())
+            .map(row -> views.details(row, job, status))
+            .orElseGet(() -> new JobDetails(job, status));
+    return sheets.computeIfAbsent(key, any -> newSheet.apply(job.job())).live(details, all, words);
   }
 
   /** The jobs that run, or else the newest. */

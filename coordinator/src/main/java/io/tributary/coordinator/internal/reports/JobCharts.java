@@ -116,6 +116,10 @@ final class JobCharts {
 
   private Section lossChart(String cut) {
     List<Series> curves = new ArrayList<>(series(LOSS));
+    int evaluations = line(LOSS).size();
+    if (bySite.values().stream().anyMatch(points -> points.size() < evaluations)) {
+      curves.replaceAll(curve -> new Series("the sites that answered", curve.points()));
+    }
     String caption = "Lower is better.";
     if (bySite.size() > MOST_SITE_LINES) {
       caption += " With more than " + MOST_SITE_LINES + " sites, single sites are not drawn.";

@@ -19,7 +19,10 @@ import io.tributary.common.page.Sheet.Section;
 import io.tributary.common.privacy.Accountant;
 import io.tributary.common.scores.Interval;
 import io.tributary.common.tls.SiteName;
+import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.internal.views.ScoredSites;
+import io.tributary.coordinator.internal.views.SiteShares;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.JobMasks;
 import io.tributary.coordinator.job.RoundRecord;
@@ -86,7 +89,7 @@ public final class JobFigures {
     };
   }
 
-  Map<String, Cell> results(Optional<RoundRecord> kept) {
+  Map<String, Cell> results(JobView view, Optional<RoundRecord> kept) {
     if (job.analysis() != null) {
       return facts("analysis", job.analysis().method());
     }
@@ -117,7 +120,13 @@ public final class JobFigures {
         "AUC",
         scores.map(of -> withInterval(of.auc(), of.aucInterval())).orElse(null),
         "RMSE",
-        scores.map(Scores::rmse).map(JobFigures::large).orElse(null));
+        scores.map(Scores::rmse).map(JobFigures::large).orElse(null),
+        "validated on",
+        kept.map(RoundRecord::heldOut)
+            .filter(score -> score.loss() != null && !score.sites().isEmpty())
+            .map(score -> ScoredSites.of(view, score))
+            .map(sites -> Cell.of(sites.names(), sites.others().isEmpty() ? Look.PLAIN : Look.WARN))
+            .orElse(null));
   }
 
   private static Cell withInterval(Double score, Interval interval) {
@@ -167,6 +176,18 @@ public final class JobFigures {
         .notConverged().stream()
             .<Section>map(why -> new Sheet.Prose("Warning", Look.WARN, List.of(why)))
             .toList();
+  }
+
+  /** Each site's rounds and its share of the weight, once a site has contributed. */
+  public static List<Section> contributors(JobSpec job, List<JobDetails.Contributor> sites) {
+    return sites.isEmpty()
+        ? List.of()
+        : List.of(
+            new Sheet.Table(
+                "Contributions",
+                SiteShares.heads(),
+                sites.stream().map(site -> List.<Object>copyOf(SiteShares.cells(site))).toList()),
+            new Sheet.Prose("Share of weight", Look.PLAIN, List.of(SiteShares.legend(job))));
   }
 
   public static List<Section> notes(List<String> notes) {

@@ -152,14 +152,15 @@ public final class JobReport {
     }
     Optional<RoundRecord> kept =
         new BestRound(job, history).kept(row.state() == JobState.COMPLETED);
-    Map<String, Cell> results = figures.results(kept);
+    Map<String, Cell> results = figures.results(view, kept);
     results.putAll(figures.study(view));
     if (row.state() == JobState.COMPLETED) {
       sections.addAll(0, figures.warnings(history));
     }
     sections.addAll(JobFigures.calibration(kept));
-    sections.addAll(
-        JobFigures.notes(new JobViews(ledger, home, JobRow::shownState).notes(row, () -> history)));
+    JobViews views = new JobViews(ledger, home, JobRow::shownState);
+    sections.addAll(JobFigures.notes(views.notes(row, () -> history)));
+    sections.addAll(JobFigures.contributors(job, views.contributors(row, history)));
     sections.add(0, new Sheet.Head(job.name(), state(figures), List.of(), results));
     sections.addAll(
         List.of(

@@ -3,6 +3,7 @@ package io.tributary.coordinator.internal.reports;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.page.Sheet;
 import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.internal.scheduling.Membership;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.JobStatus;
 import java.util.ArrayList;
@@ -13,6 +14,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Says why a job does not advance, and which sites it has gone without. */
 final class JobWaits {
@@ -31,7 +33,7 @@ final class JobWaits {
   static Optional<Sheet.Section> of(JobView view, JobStatus status, List<JobView> all) {
     List<String> paragraphs =
         switch (JobViews.state(view)) {
-          case QUEUED -> queued(all);
+          case QUEUED -> queued(view, all);
           case WAITING -> lacking(view, status);
           case RUNNING ->
               status.reason() != null
@@ -58,12 +60,13 @@ final class JobWaits {
         JobViews.state(view).isEnded() && !lacksSites(view)
             ? "Sites that took no part"
             : "Missing sites";
-    return missing.isEmpty() || JobViews.state(view) == ShownState.QUEUED
+    return missing.isEmpty()
+            || (JobViews.state(view) == ShownState.QUEUED && Membership.strangersOf(view).isEmpty())
         ? Optional.empty()
         : Optional.of(new Sheet.Prose(title, Sheet.Look.WARN, missing));
   }
 
-  private static List<String> queued(List<JobView> all) {
+  private static List<String> queued(JobView view, List<JobView> all) {
     List<String> running =
         all.stream()
             .filter(job -> JobViews.state(job) == ShownState.RUNNING)
@@ -71,10 +74,14 @@ final class JobWaits {
             .toList();
     return running.isEmpty()
         ? List.of()
-        : List.of(
-            "The coordinator is busy with "
-                + names(running)
-                + ". The queue moves on when a job ends, is paused, or waits for sites.");
+        : Stream.concat(
+                Stream.of(
+                    "The coordinator is busy with "
+                        + names(running)
+                        + ". The queue moves on when a job ends, is paused, or waits for sites."),
+                Membership.strangersOf(view).entrySet().stream()
+                    .map(site -> site.getKey() + ": " + site.getValue()))
+            .toList();
   }
 
   private static String outlook(JobStatus status) {

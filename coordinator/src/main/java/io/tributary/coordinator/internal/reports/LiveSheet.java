@@ -11,6 +11,7 @@ import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Cell;
 import io.tributary.common.page.Sheet.Look;
 import io.tributary.common.page.Sheet.Section;
+import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.scheduling.Sites;
 import io.tributary.coordinator.internal.views.JobResults;
@@ -81,6 +82,14 @@ public final class LiveSheet {
 
   public Sheet live(
       JobView view, JobStatus status, List<JobView> all, SortedMap<String, Sites.LastWord> words) {
+    return live(new JobDetails(view, status), all, words);
+  }
+
+  /** The same with the job's notes and contributors. */
+  public Sheet live(
+      JobDetails details, List<JobView> all, SortedMap<String, Sites.LastWord> words) {
+    JobView view = details.job();
+    JobStatus status = details.status();
     if (!status.history().equals(history)) {
       int size = status.history().size();
       List<RoundRecord> newest =
@@ -93,12 +102,14 @@ public final class LiveSheet {
     }
     Optional<Section> wait = JobWaits.of(view, status, all);
     List<Section> sections = new ArrayList<>(List.of(head(view, status, wait.isPresent())));
+    sections.addAll(JobFigures.notes(details.notes()));
     wait.or(() -> JobWaits.absent(view)).ifPresent(sections::add);
     sections.addAll(conclusion(view));
     JobCharts.columnTable(history).ifPresent(sections::add);
     List<Section> curves = history.isEmpty() ? List.of() : drawn;
     curves.stream().limit(1).forEach(sections::add);
     sections.add(sites(view, status, all, words)); // the page puts the downloads before it
+    sections.addAll(JobFigures.contributors(job, details.contributors()));
     curves.stream().skip(1).forEach(sections::add);
     sections.addAll(JobFigures.calibration(kept(view)));
     sections.addAll(List.of(rounds, settings, log.advance(view.round()), yaml));
@@ -116,7 +127,7 @@ public final class LiveSheet {
           case FAILED -> JobWaits.lacksSites(view) ? List.of("resume", "clone") : List.of("clone");
           default -> List.of("clone");
         };
-    Map<String, Cell> facts = figures.results(kept(view));
+    Map<String, Cell> facts = figures.results(view, kept(view));
     if (running) {
       facts.putAll(
           facts(

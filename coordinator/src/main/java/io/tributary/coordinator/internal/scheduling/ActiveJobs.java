@@ -3,6 +3,7 @@ package io.tributary.coordinator.internal.scheduling;
 import com.google.protobuf.ByteString;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.ChunkSet;
@@ -77,6 +78,7 @@ final class ActiveJobs {
     private final SortedSet<SiteName> participants = new TreeSet<>();
     private final JobAnswers answers;
     private final SiteWait wait;
+    private final LostSites lost;
     private final String submitter;
     private final Countdown answering = new Countdown(ports.timer(), this::lookAgain);
     private boolean starting; // its runner starts when the sites have answered
@@ -113,6 +115,7 @@ final class ActiveJobs {
       this.answers = new JobAnswers(row, ledger, membership);
       this.wait =
           new SiteWait(row, runner, answers, membership, ports.timer(), audit, this::lookAgain);
+      this.lost = new LostSites(row, answers, membership, ports.timer(), audit, this::lookAgain);
       this.submitter = ledger.submitter(row.runId()).orElse("");
     }
 
@@ -145,6 +148,9 @@ final class ActiveJobs {
       if (watched) {
         wait.look();
       }
+      if (membership.isDeployed() && !runner.done().isDone()) {
+        lost.look(!starting && wait.cause().isEmpty());
+      }
     }
 
     @Override
@@ -162,6 +168,12 @@ final class ActiveJobs {
 
     boolean isDeclinedBy(SiteName site) {
       return answers.of(site).kind() == AnswerRow.Kind.DECLINED;
+    }
+
+    private boolean completed() {
+      return runner.done().isDone()
+          && !runner.done().isCompletedExceptionally()
+          && ShownState.of(runner.done().join().outcome()) == ShownState.COMPLETED;
     }
 
     SiteWait siteWait() {
@@ -352,6 +364,7 @@ final class ActiveJobs {
    */
   Job add(JobRow row, JobStores.Stores stores, Consumer<RoundRecord> journal) {
     membership.refresh();
+    membership.refreshExpiries();
     Job job = new Job(row, stores, journal);
     byId.put(job.runId(), job);
     spools.put(job.runId(), job.uploads());
@@ -382,6 +395,7 @@ final class ActiveJobs {
   void remove(Job job) {
     byId.remove(job.runId());
     job.wait.close();
+    job.lost.close(job.completed());
     job.answering.reset();
     spools.remove(job.runId());
     leases.leave(job.runId());

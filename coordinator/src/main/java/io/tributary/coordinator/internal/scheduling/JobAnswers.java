@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -75,6 +76,19 @@ final class JobAnswers {
         .filter(answer -> answer.kind() == AnswerRow.Kind.ACCEPTED)
         .forEach(answer -> all.add(answer.site()));
     return all;
+  }
+
+  /**
+   * Returns the absent sites that have accepted, or cannot answer with their expired certificate.
+   */
+  Set<SiteName> lost() {
+    return candidates().stream()
+        .filter(site -> !membership.isConnected(site))
+        .filter(
+            site ->
+                of(site).kind() == AnswerRow.Kind.ACCEPTED
+                    || (of(site).kind() != AnswerRow.Kind.DECLINED && membership.hasExpired(site)))
+        .collect(Collectors.toSet());
   }
 
   /** Whether the job is for this site at all. */
@@ -191,6 +205,6 @@ final class JobAnswers {
   private Standing presence(SiteName site) {
     return membership.isConnected(site)
         ? Standing.READY
-        : new Standing(Kind.AWAY, membership.isEjected(site) ? "ejected" : "not connected");
+        : new Standing(Kind.AWAY, membership.whyAway(site));
   }
 }

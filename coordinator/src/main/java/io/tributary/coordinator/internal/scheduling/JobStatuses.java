@@ -1,6 +1,7 @@
 package io.tributary.coordinator.internal.scheduling;
 
 import io.tributary.common.config.Kinds;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.JobDetails;
@@ -8,6 +9,7 @@ import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.scheduling.ActiveJobs.Job;
 import io.tributary.coordinator.internal.sites.ConnectedSites;
 import io.tributary.coordinator.internal.views.JobViews;
+import io.tributary.coordinator.job.JobMasks;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.ledger.JobRow;
@@ -15,8 +17,11 @@ import io.tributary.coordinator.ledger.NewestMap;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Answers where jobs stand: from a job's runner, from its last status, or from the ledger. Confined
@@ -47,7 +52,19 @@ final class JobStatuses {
   JobView answer(JobRow row) {
     JobView stored = views.of(row);
     JobView live = withAbsent(stored);
-    return JobViews.state(live) == ShownState.WAITING ? live : stored;
+    return withStrangers(JobViews.state(live) == ShownState.WAITING ? live : stored, row.spec());
+  }
+
+  /** A mistyped name must not wait for the job's turn, or pass because the quorum holds. */
+  private JobView withStrangers(JobView view, JobSpec job) {
+    Map<String, String> missing =
+        new TreeMap<>(Objects.requireNonNullElse(view.missingSites(), Map.of()));
+    Stream.concat(
+            job.namedSites().stream().map(SiteName::new),
+            job.masksUpdates() ? JobMasks.named(job).stream() : Stream.empty())
+        .filter(active.membership()::isStranger)
+        .forEach(site -> missing.put(site.value(), Membership.STRANGER));
+    return missing.isEmpty() ? view : Kinds.with(view, "missing-sites", missing);
   }
 
   JobDetails details(String name) {
@@ -89,7 +106,9 @@ final class JobStatuses {
     Job job =
         active.find(view.runId()).filter(found -> !found.runner().done().isDone()).orElse(null);
     if (job == null) {
-      return view;
+      return JobViews.state(view) == ShownState.QUEUED
+          ? withStrangers(view, views.named(view.job()).spec())
+          : view;
     }
     Map<String, String> missing = job.siteWait().missing();
     boolean waits =

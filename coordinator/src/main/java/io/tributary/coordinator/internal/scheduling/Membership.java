@@ -1,10 +1,16 @@
 package io.tributary.coordinator.internal.scheduling;
 
 import io.tributary.common.tls.SiteName;
+import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.store.EjectedSites;
+import java.time.Instant;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /** The sites that belong to the federation, connected or not. Confined to the owner's thread. */
@@ -29,6 +35,8 @@ public final class Membership {
   private volatile Mode mode = Mode.SIMULATED;
   private Supplier<Set<SiteName>> register = Set::of;
   private Set<SiteName> enrolled = Set.of();
+  private Supplier<Map<SiteName, Instant>> expiries = Map::of;
+  private Map<SiteName, Instant> expired = new HashMap<>();
 
   public Membership(Ledger ledger, EjectedSites ejected) {
     this.ledger = ledger;
@@ -44,6 +52,38 @@ public final class Membership {
     mode = how;
     register = enrolledSites;
     seen.addAll(ledger.sites());
+  }
+
+  /** Names who knows the sites whose certificates have expired, and when they did. */
+  public void readExpiriesFrom(Supplier<Map<SiteName, Instant>> source) {
+    expiries = source;
+  }
+
+  /** Reads all certificates, so it is called only when a job starts or the operator is told. */
+  void refreshExpiries() {
+    expired = new HashMap<>(expiries.get());
+  }
+
+  boolean hasExpired(SiteName site) {
+    return expired.containsKey(site);
+  }
+
+  String whyAway(SiteName site) {
+    if (isEjected(site)) {
+      return "ejected";
+    }
+    return hasExpired(site)
+        ? "not connected, and its certificate expired at %s (`tributary certs invite` lets it join again)"
+            .formatted(expired.get(site))
+        : "not connected";
+  }
+
+  /** Returns those of a job's missing sites that the coordinator does not know, with the reason. */
+  public static Map<String, String> strangersOf(JobView job) {
+    Map<String, String> strangers =
+        new TreeMap<>(Objects.requireNonNullElse(job.missingSites(), Map.of()));
+    strangers.values().removeIf(why -> !why.equals(STRANGER));
+    return strangers;
   }
 
   Mode mode() {
@@ -92,6 +132,7 @@ public final class Membership {
 
   void connected(SiteName site) {
     connected.add(site);
+    expired.remove(site);
     if (seen.add(site) && !enrolled.contains(site)) {
       refresh();
     }

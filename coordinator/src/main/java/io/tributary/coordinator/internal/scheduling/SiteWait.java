@@ -74,7 +74,13 @@ final class SiteWait {
     this.membership = membership;
     this.timer = timer;
     this.audit = audit;
-    this.notice = new Countdown(timer, lookAgain);
+    this.notice =
+        new Countdown(
+            timer,
+            () -> {
+              membership.refreshExpiries();
+              lookAgain.run();
+            });
     this.lastAnswers = new Countdown(timer, lookAgain);
     this.ownWait = new Countdown(timer, lookAgain);
     this.stewardWait = new Countdown(timer, lookAgain);
@@ -126,13 +132,16 @@ final class SiteWait {
 
   /**
    * Statistics and evaluations count whoever answers, unless the job names its sites. If every site
-   * that is here declines, the job is probably mistyped, and does not wait for the others.
+   * that is here declines, and these make a quorum, the job is probably mistyped, and does not wait
+   * for the others.
    */
   private void doWithoutDecliningSites() {
     int possible = attendance.sites().size() - attendance.count(Kind.DECLINED);
     if (job.spec().rounds() == 0
         && job.spec().sites() == null
-        && possible > attendance.count(Kind.AWAY)
+        && possible > 0
+        && (possible > attendance.count(Kind.AWAY)
+            || attendance.count(Kind.DECLINED) < job.spec().round().quorum())
         && possible < attendance.needed()
         && attendance.sites().size() >= attendance.needed()) {
       runner.settleFor(possible);

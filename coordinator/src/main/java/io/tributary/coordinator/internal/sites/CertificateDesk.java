@@ -19,7 +19,9 @@ import io.tributary.common.wire.v1.RefusalCode;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Clock;
+import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -134,6 +136,20 @@ public final class CertificateDesk implements Registrar, AutoCloseable {
     } catch (UserErrorException e) {
       var unused = trouble(e);
       return Set.of();
+    }
+  }
+
+  /** Returns when each site's newest certificate expired, if it has. */
+  public Map<SiteName, Instant> expired() {
+    try {
+      return !registered()
+          ? Map.of()
+          : register.list().stream()
+              .filter(entry -> entry.state().equals("expired"))
+              .collect(Collectors.toMap(SiteRegister.Entry::site, SiteRegister.Entry::until));
+    } catch (UserErrorException e) {
+      var unused = trouble(e);
+      return Map.of();
     }
   }
 

@@ -21,12 +21,14 @@ import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.LedgerException;
 import io.tributary.coordinator.ledger.ModelRow;
+import io.tributary.coordinator.ledger.NewestMap;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.store.DeletedJobs;
 import io.tributary.coordinator.store.StoredFallbacks;
 import java.nio.file.Path;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -54,6 +56,7 @@ public final class JobViews {
 
   private final Map<String, JobSites> endedSites = new ConcurrentHashMap<>();
   private final Map<String, List<String>> endedNotes = new ConcurrentHashMap<>();
+  private final Map<String, SiteShares> shares = Collections.synchronizedMap(new NewestMap<>(64));
   private List<JobView> listed; // null: to be read
 
   /**
@@ -115,9 +118,20 @@ public final class JobViews {
         row.isStranded() ? true : null);
   }
 
-  /** Adds the notes to a job's view and status. */
+  /** Adds the notes and contributors to a job's view and status. */
   public JobDetails details(JobRow row, JobView view, JobStatus status) {
-    return new JobDetails(view, status, notes(row, status::history));
+    return new JobDetails(
+        view, status, notes(row, status::history), contributors(row, status.history()));
+  }
+
+  /** Returns each site's part in all rounds of a job, given its newest records. */
+  public List<JobDetails.Contributor> contributors(JobRow row, List<RoundRecord> recent) {
+    return recent.isEmpty()
+        ? List.of()
+        : shares
+            .computeIfAbsent(
+                row.runId(), any -> new SiteShares(ledger, row, from -> records(ledger, row, from)))
+            .upTo(recent.get(recent.size() - 1));
   }
 
   /**
@@ -139,7 +153,9 @@ public final class JobViews {
     records.forEach(coverage::add);
     return Stream.concat(
             new StoredFallbacks(home).note(row).stream(),
-            row.state().isEnded() ? coverage.shortfalls().stream() : coverage.planned().stream())
+            row.state().isEnded()
+                ? coverage.shortfalls().stream()
+                : Stream.concat(coverage.planned().stream(), coverage.cutWeights().stream()))
         .toList();
   }
 
