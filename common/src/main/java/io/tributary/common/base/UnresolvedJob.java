@@ -17,6 +17,7 @@ import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
 import io.tributary.common.model.VisionRules;
 import io.tributary.common.store.Json;
+import io.tributary.common.time.Timeout;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.List;
@@ -41,14 +42,6 @@ public final class UnresolvedJob {
           "initial-weights",
           "personal",
           "chat-format");
-
-  /**
-   * A site's first task includes the base model's transfer, and a large model's step may take
-   * minutes.
-   */
-  private static final long DEADLINE_MILLIS = 4 * 3_600_000L;
-
-  private static final long STALL_MILLIS = 600_000;
 
   /** The steps of a round where no other default applies. */
   public static final int STEPS = 10;
@@ -369,9 +362,10 @@ public final class UnresolvedJob {
       round.put("cohort", cohort);
       fill(round, "quorum", Math.min(cohort, Math.max(least, cohort / 2 + 1)));
     }
-    fill(round, "deadline-millis", DEADLINE_MILLIS);
-    fill(round, "evaluation-deadline-millis", DEADLINE_MILLIS);
-    fill(round, "stall-millis", STALL_MILLIS);
+    Timeout.mark(round, key -> true);
+    for (Timeout timeout : Timeout.values()) {
+      fill(round, timeout.key(), timeout.fineTuningMillis());
+    }
   }
 
   /**

@@ -40,6 +40,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.yaml.snakeyaml.LoaderOptions;
 
@@ -178,10 +179,11 @@ public final class ConfigReader {
         return mapper.readValue(bytes, type);
       }
       ReadAs.Reading reading = Kinds.create(readAs.value(), Map.of());
-      if (reading.complete(tree)) {
+      Predicate<JsonNode> complete = yaml == null ? reading::complete : reading::completeYaml;
+      if (complete.test(tree)) {
         // A plain tree of YAML has lost how texts such as 007 were written.
         JsonNode whole = yaml == null ? tree : YamlTree.read(bytes, source, type);
-        reading.complete(whole);
+        boolean unusedChanged = complete.test(whole);
         return readJson(whole.toString().getBytes(StandardCharsets.UTF_8), type, source);
       }
       T read = mapper.readValue(bytes, type);

@@ -31,5 +31,10 @@ public @interface ReadAs {
     default boolean complete(JsonNode stated) {
       return false;
     }
+
+    /** The same for YAML, which a person may have written. It may also change values. */
+    default boolean completeYaml(JsonNode stated) {
+      return complete(stated);
+    }
   }
 }

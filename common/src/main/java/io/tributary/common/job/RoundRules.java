@@ -2,11 +2,16 @@ package io.tributary.common.job;
 
 import io.tributary.common.algorithm.Aggregator;
 import io.tributary.common.config.Checks;
+import io.tributary.common.time.Timeout;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 
 /**
- * Who takes part in a round and how long it waits. Every wait here ends.
+ * Who takes part in a round and how long it waits.
+ *
+ * <p>A default deadline or wait gives way to a slow or absent site that the round needs, and a
+ * stated one does not. To tell them apart, a file and the {@link Builder} store a stated time that
+ * equals a default with one more millisecond. The constructors take values as they are stored.
  *
  * @param cohort updates wanted a round
  * @param overSelection factor by which more sites are asked than wanted; default 1
@@ -59,14 +64,13 @@ public record RoundRules(
               .formatted(quorum, cohort));
     }
     Checks.range("round.quorum", quorum, 1, MAX_COHORT);
-    deadlineMillis = deadlineMillis == null ? 600_000L : deadlineMillis;
+    deadlineMillis = Timeout.DEADLINE.orDefault(deadlineMillis);
     Checks.range("round.deadline-millis", deadlineMillis, 1, MAX_WAIT_MILLIS);
     rejoinGraceMillis = rejoinGraceMillis == null ? 30_000L : rejoinGraceMillis;
     Checks.range("round.rejoin-grace-millis", rejoinGraceMillis, 0, MAX_WAIT_MILLIS);
-    evaluationDeadlineMillis =
-        evaluationDeadlineMillis == null ? 120_000L : evaluationDeadlineMillis;
+    evaluationDeadlineMillis = Timeout.EVALUATION_DEADLINE.orDefault(evaluationDeadlineMillis);
     Checks.range("round.evaluation-deadline-millis", evaluationDeadlineMillis, 1, MAX_WAIT_MILLIS);
-    startWaitMillis = startWaitMillis == null ? 600_000L : startWaitMillis;
+    startWaitMillis = Timeout.START_WAIT.orDefault(startWaitMillis);
     Checks.range("round.start-wait-millis", startWaitMillis, 1, MAX_WAIT_MILLIS);
     maxAttempts = maxAttempts == null ? 3 : maxAttempts;
     Checks.range("round.max-attempts", maxAttempts, 1, 1000);
@@ -182,7 +186,7 @@ public record RoundRules(
     }
 
     public Builder deadlineMillis(Long deadlineMillis) {
-      this.deadlineMillis = deadlineMillis;
+      this.deadlineMillis = Timeout.DEADLINE.marked(deadlineMillis);
       return this;
     }
 
@@ -192,12 +196,12 @@ public record RoundRules(
     }
 
     public Builder evaluationDeadlineMillis(Long evaluationDeadlineMillis) {
-      this.evaluationDeadlineMillis = evaluationDeadlineMillis;
+      this.evaluationDeadlineMillis = Timeout.EVALUATION_DEADLINE.marked(evaluationDeadlineMillis);
       return this;
     }
 
     public Builder startWaitMillis(Long startWaitMillis) {
-      this.startWaitMillis = startWaitMillis;
+      this.startWaitMillis = Timeout.START_WAIT.marked(startWaitMillis);
       return this;
     }
 
@@ -207,7 +211,7 @@ public record RoundRules(
     }
 
     public Builder stallMillis(Long stallMillis) {
-      this.stallMillis = stallMillis;
+      this.stallMillis = Timeout.STALL.marked(stallMillis);
       return this;
     }
 

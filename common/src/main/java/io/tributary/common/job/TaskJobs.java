@@ -6,6 +6,7 @@ import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.ReadAs;
+import io.tributary.common.time.Timeout;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -16,6 +17,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Jobs as the release b11c14c knew them: with {@code task} in place of {@code objective}, with
@@ -57,6 +59,23 @@ public final class TaskJobs {
     }
 
     @Override
+    public boolean completeYaml(JsonNode stated) {
+      boolean marked = !hasAllDefaults(stated) && Timeout.mark(stated.path("round"), key -> true);
+      return complete(stated) || marked;
+    }
+
+    /**
+     * Whether the keys are a copy of a stored job, which is what every release's commands submit.
+     */
+    private static boolean hasAllDefaults(JsonNode job) {
+      return job.has("seed")
+          && (job.has("analysis")
+              || Stream.of("data", "update", "aggregation", "server").allMatch(job::has))
+          && Kinds.parameters(RoundRules.builder().cohort(1).build()).keySet().stream()
+              .allMatch(job.path("round")::has);
+    }
+
+    @Override
     public Object meant(Object read, JsonNode stated) {
       if (stated.has(TASK)
           && stated.has(OBJECTIVE)
@@ -95,9 +114,10 @@ public final class TaskJobs {
    * What a job means where it goes on from a stored one. A file need not have said {@code task}:
    * then only the stored job tells which defaults it was written for.
    */
-  public static JobSpec continuing(byte[] stored, JobSpec job) {
+  public static JobSpec continuing(byte[] stored, JobSpec stated) {
+    JobSpec begun = JobSpec.fromJson(stored);
+    JobSpec job = withTimeoutsOf(begun, stated);
     if (job.analysis() != null) { // its model names the format in which it began
-      JobSpec begun = JobSpec.fromJson(stored);
       return begun.analysis() == null ? job : Kinds.with(job, "model", begun.model());
     }
     if (!isOne(stored)) {
@@ -106,6 +126,18 @@ public final class TaskJobs {
     Map<String, Object> usual = Kinds.parameters(AggregationRules.DEFAULT.rule());
     Map<String, Object> asked = Kinds.parameters(job.aggregation().rule());
     return withOldDefaults(job, bound -> !usual.get(bound).equals(asked.get(bound)));
+  }
+
+  /** Releases up to d3dfaffe stored a stated time without its {@link Timeout} mark. */
+  private static JobSpec withTimeoutsOf(JobSpec begun, JobSpec job) {
+    Map<String, Object> before = Kinds.parameters(begun.round());
+    Map<String, Object> round = Kinds.parameters(job.round());
+    for (Timeout timeout : Timeout.values()) {
+      if (before.get(timeout.key()) instanceof Long millis) {
+        round.replace(timeout.key(), timeout.marked(millis), millis);
+      }
+    }
+    return Kinds.with(job, "round", Kinds.create(RoundRules.class, round));
   }
 
   /**

@@ -3,12 +3,15 @@ package io.tributary.simulation.study;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tributary.client.data.DataFiles;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.RoundRules;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Sha256;
+import io.tributary.common.time.Timeout;
 import io.tributary.common.usage.Require;
 import io.tributary.simulation.run.Scenario;
 import io.tributary.simulation.run.Workers;
@@ -121,8 +124,7 @@ public final class Study {
         JobSpec spec =
             JobFiles.fromYaml(yaml, job.toAbsolutePath().getParent(), job.toString(), sites);
         String digest =
-            Sha256.hex(
-                (new String(spec.toJson(), UTF_8) + how + scenario.folders(spec)).getBytes(UTF_8));
+            Sha256.hex((withoutMarks(spec) + how + scenario.folders(spec)).getBytes(UTF_8));
         String words = setting.name().toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9.]+", "-");
         String name =
             "%s-seed%d-%s.yaml"
@@ -275,5 +277,17 @@ public final class Study {
     sheet.add(Trials.everyRun(all));
     var unusedFiles = new Sheet(sheet).write(folder.resolve("report.html"), true, Map.of());
     return facts;
+  }
+
+  /**
+   * The marks of stated times mean nothing in a simulation, and earlier releases' runs lack them.
+   */
+  private static String withoutMarks(JobSpec job) {
+    Map<String, Object> round = Kinds.parameters(job.round());
+    for (Timeout timeout : Timeout.values()) {
+      round.computeIfPresent(timeout.key(), (key, stored) -> timeout.millis((Long) stored));
+    }
+    return new String(
+        Kinds.with(job, "round", Kinds.create(RoundRules.class, round)).toJson(), UTF_8);
   }
 }

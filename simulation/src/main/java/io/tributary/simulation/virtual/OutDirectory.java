@@ -77,7 +77,7 @@ final class OutDirectory {
                 .formatted(path, found.get("format"), FORMAT));
       }
       byte[] stored = Json.MAPPER.writeValueAsBytes(found.path("job"));
-      if (TaskJobs.isOne(stored) || found.path("job").has("analysis")) {
+      if (found.has("job") && !found.get("job").equals(wanted.get("job"))) {
         found.set("job", Json.MAPPER.readTree(JobSpec.fromJson(stored).toJson()));
         wanted.set(
             "job", Json.MAPPER.readTree(TaskJobs.continuing(stored, options.job()).toJson()));

@@ -13,6 +13,7 @@ import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.config.YamlTree;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.time.Timeout;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -55,6 +56,8 @@ public final class JobChanges {
       }
     }
     change(tree, "--set", set);
+    Timeout.mark(
+        tree.path("round"), key -> set.containsKey("round") || set.containsKey("round." + key));
     if (TunedDefaults.followsData(job)) {
       yieldDefaults(tree, set.keySet(), keepMayBeDefault);
     }

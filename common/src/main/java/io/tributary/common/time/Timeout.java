@@ -1,0 +1,81 @@
+package io.tributary.common.time;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.Objects;
+import java.util.function.Predicate;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The times under a job's {@code round} that are firm if the job states them, and that give way to
+ * a slow or absent site if it does not.
+ *
+ * <p>A stored job has all defaults filled in, and older sites refuse any new key. So a stated time
+ * that equals a default is stored with one more millisecond. That mark survives every copy of the
+ * job, and every release can read it.
+ */
+@NullMarked
+public enum Timeout {
+  DEADLINE("deadline-millis", 600_000L, 4 * 3_600_000L),
+  EVALUATION_DEADLINE("evaluation-deadline-millis", 120_000L, 4 * 3_600_000L),
+  START_WAIT("start-wait-millis", 600_000L, 600_000L),
+  STALL("stall-millis", null, 600_000L);
+
+  private final String key;
+  private final @Nullable Long usualMillis;
+
+  /** A first task includes the base model's transfer, and a large model's step may take minutes. */
+  private final long fineTuningMillis;
+
+  Timeout(String key, @Nullable Long usualMillis, long fineTuningMillis) {
+    this.key = key;
+    this.usualMillis = usualMillis;
+    this.fineTuningMillis = fineTuningMillis;
+  }
+
+  public String key() {
+    return key;
+  }
+
+  /** Returns a stored value, or the default of a job without a base model. */
+  public @Nullable Long orDefault(@Nullable Long stored) {
+    return stored == null ? usualMillis : stored;
+  }
+
+  public long fineTuningMillis() {
+    return fineTuningMillis;
+  }
+
+  /** Whether a job with this stored value has left the time open. */
+  public boolean isDefault(@Nullable Long stored, boolean fineTunes) {
+    return Objects.equals(stored, usualMillis)
+        || (fineTunes && Objects.equals(stored, fineTuningMillis));
+  }
+
+  /** Returns the value to store for a time that a user has stated. */
+  public @Nullable Long marked(@Nullable Long stated) {
+    return stated != null && isDefault(stated, true) ? Long.valueOf(stated + 1) : stated;
+  }
+
+  /** Returns the time that a stored value stands for. */
+  public long millis(long stored) {
+    return isDefault(stored - 1, true) ? stored - 1 : stored;
+  }
+
+  /** Marks the stated times among the keys of {@code round}. Returns whether any has changed. */
+  public static boolean mark(JsonNode round, Predicate<String> isStated) {
+    boolean changed = false;
+    for (Timeout timeout : values()) {
+      JsonNode value = round.path(timeout.key);
+      if (value.isIntegralNumber()
+          && value.canConvertToLong()
+          && timeout.isDefault(value.asLong(), true)
+          && isStated.test(timeout.key)) {
+        ((ObjectNode) round).put(timeout.key, timeout.marked(value.asLong()));
+        changed = true;
+      }
+    }
+    return changed;
+  }
+}
