@@ -264,6 +264,54 @@ class LostSitesTest {
   }
 
   @Test
+  void aStatedWaitIsKeptWhenItEqualsTheDefault() {
+    serve("north", "south");
+    connect("north");
+    submit("study", "round: {cohort: 2, start-wait-millis: 600000}");
+
+    timer.advance(599_000);
+    assertThat(view("study").state()).isEqualTo("running");
+    timer.advance(1_000);
+    assertThat(view("study").state()).isEqualTo("failed");
+    assertThat(view("study").reason()).contains("within 600000 ms");
+  }
+
+  @Test
+  @Tag("slow")
+  void aSiteThatNeverFinishesIsAnnouncedAndGivenAWeekAndItsJobCanBeResumed() throws IOException {
+    serve("north");
+    Path events = home.resolve("events.txt");
+    Site north = connect("north");
+    try (Audit audit =
+        new Audit(
+            home,
+            new EventCommand("cat >> '" + events + "'", home.toString()),
+            null,
+            Clock.systemUTC())) {
+      core.servedJobs().audit = audit;
+      submit("study", "round: {cohort: 1}");
+      TaskId task = north.offers.get(north.offers.size() - 1);
+      for (int minute = 0; minute < 7 * 24 * 60 - 1; minute++) {
+        north.listener.control(north.connection, ClientMessages.progress(task, minute, 12_009));
+        timer.advance(60_000);
+      }
+      assertThat(view("study").reason()).startsWith("waits for north: training, 83% done");
+      timer.advance(60_000);
+      assertThat(view("study").state()).isEqualTo("failed");
+      assertThat(view("study").reason()).contains("the limit of 7 days");
+      now(core.jobs().resume("study"));
+      timer.advance(2_000);
+    }
+
+    assertThat(north.trainings()).isEqualTo(2);
+    assertThat(Files.readAllLines(events))
+        .filteredOn(line -> line.contains("waits for north"))
+        .singleElement()
+        .asString()
+        .contains("about 200 h 0 min left");
+  }
+
+  @Test
   void aDeclinedJobFailsAtOnceWithEachReasonAndResumeAsksAgain() {
     serve("north", "south");
     Site north = new Site("north", Caller.KNOWN, "no such column");

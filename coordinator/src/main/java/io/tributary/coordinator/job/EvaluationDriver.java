@@ -85,6 +85,11 @@ final class EvaluationDriver extends Phase {
   }
 
   @Override
+  boolean needsEveryTask() {
+    return machine.needsEveryTask(state);
+  }
+
+  @Override
   boolean owns(TaskId other) {
     return !ended && task.equals(other);
   }
@@ -145,7 +150,9 @@ final class EvaluationDriver extends Phase {
     if (state.getClass() != step.state().getClass()) {
       context.gateway().needChanged();
     }
+    EvaluationState before = state;
     state = step.state();
+    announceOvertime(before, TaskId.Kind.EVALUATE);
     step.effects().forEach(this::perform);
     if (state instanceof EvaluationState.Finished finished && !ended) {
       ended = true;
@@ -167,7 +174,9 @@ final class EvaluationDriver extends Phase {
 
   private long remainingMillis() {
     return state instanceof EvaluationState.Evaluating evaluating
-        ? evaluating.startedMillis() + plan.deadlineMillis() - context.now()
+        ? evaluating.startedMillis()
+            + plan.overtime().longestMillis(plan.deadlineMillis())
+            - context.now()
         : plan.deadlineMillis();
   }
 }

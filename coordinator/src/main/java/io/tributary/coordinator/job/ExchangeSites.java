@@ -73,6 +73,8 @@ public final class ExchangeSites {
         // Members may be among the sites that it does not ask, so only the opening waits for them.
         usual.masks().map(masks -> required.isEmpty() ? masks : Kinds.with(masks, "threshold", 0)),
         Set.of(),
-        /* asksLostSitesAgain= */ true);
+        /* asksLostSitesAgain= */ true,
+        required.isEmpty() ? usual.overtime() : usual.overtime().until(cohort),
+        usual.resumable());
   }
 }

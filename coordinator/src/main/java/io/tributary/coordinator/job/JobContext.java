@@ -5,9 +5,11 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.masks.SummedValues;
 import io.tributary.common.store.CrashPoint;
+import io.tributary.common.time.Timeout;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.Ledger;
+import io.tributary.coordinator.round.Overtime;
 import java.time.Clock;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -44,6 +46,21 @@ record JobContext(
   /** Whether a lost site never uses up the last attempt. A job's own bound holds regardless. */
   boolean outlastsLostSites() {
     return gateway.waitsForSites() && spec().round().maxAttempts() == DEFAULT_ATTEMPTS;
+  }
+
+  /** Whether a time gives way to slow sites. Simulated sites are late only by design. */
+  boolean isFlexible(Timeout timeout, Long storedMillis) {
+    return gateway.waitsForSites()
+        && timeout.isDefault(storedMillis, spec().model().base() != null);
+  }
+
+  /** Returns the wanted overtime, unless the deadline is firm or nothing else ends a hung task. */
+  Overtime overtime(Timeout deadline, long storedMillis, Overtime wanted) {
+    Long stallMillis = spec().round().stallMillis();
+    return isFlexible(deadline, storedMillis)
+            && (stallMillis == null || stallMillis < Overtime.LIMIT_MILLIS)
+        ? wanted
+        : Overtime.NONE;
   }
 
   JobSpec spec() {

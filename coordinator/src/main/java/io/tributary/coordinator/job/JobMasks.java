@@ -124,6 +124,13 @@ public final class JobMasks {
     return Optional.empty();
   }
 
+  /** Whether the job cannot begin without a key that this site has yet to state. */
+  boolean needsKeyOf(SiteName site) {
+    List<SiteName> named = named(job.spec());
+    return !keys.containsKey(site)
+        && (named.isEmpty() ? keys.size() < job.spec().round().quorum() : named.contains(site));
+  }
+
   SignedStatement statement(ByteString key) {
     return statements.get(key);
   }

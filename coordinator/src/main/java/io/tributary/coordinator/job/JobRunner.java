@@ -12,6 +12,7 @@ import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.receipts.StatementException;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.CrashPoint;
+import io.tributary.common.time.Timeout;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.ProtocolException;
 import io.tributary.common.wire.TaskId;
@@ -30,6 +31,7 @@ import io.tributary.coordinator.round.Attendance;
 import io.tributary.coordinator.round.EvaluationMachine;
 import io.tributary.coordinator.round.EvaluationPlan;
 import io.tributary.coordinator.round.EvaluationState;
+import io.tributary.coordinator.round.Overtime;
 import io.tributary.coordinator.round.Recovered;
 import io.tributary.coordinator.round.RoundEffect;
 import io.tributary.coordinator.round.RoundPlan;
@@ -334,6 +336,11 @@ public final class JobRunner {
   /** Makes the open round forget who has refused in it; before {@link #start}. */
   public void forgetRefusals() {
     forgetsRefusals = true;
+  }
+
+  /** Says which slow sites the job waits for after a default deadline, and for how long. */
+  public Optional<String> delay() {
+    return open.filter(any -> !isHalted()).flatMap(Phase::delay);
   }
 
   /** Who is absent, and why, for people. */
@@ -658,6 +665,12 @@ public final class JobRunner {
             freezeSites(initial, history.heldOut(finished));
             return;
           }
+          if (lacksLateSite(finished)) {
+            pause(
+                SlowSites.outOfTime(
+                    context, "round 0", Timeout.EVALUATION_DEADLINE, finished.tasks()));
+            return;
+          }
           history.initial(initial.digest(), history.heldOut(withDeclines(finished)));
           if (halt.isEmpty()
               && finished.tasks().size() < initialQuorum
@@ -674,6 +687,24 @@ public final class JobRunner {
             nextRound();
           }
         });
+  }
+
+  /** Whether round 0 has closed on a site without which the job has no result, or no committee. */
+  private boolean lacksLateSite(EvaluationState.Finished evaluation) {
+    if (isHalted() || !context.gateway().waitsForSites()) {
+      return false;
+    }
+    boolean lacksResult =
+        context.spec().rounds() == 0 && history.heldOut(evaluation).loss() == null;
+    return evaluation.tasks().entrySet().stream()
+        .filter(task -> task.getValue().state() instanceof SiteState.Late)
+        .anyMatch(
+            task ->
+                lacksResult
+                    || context
+                        .masks()
+                        .filter(masks -> masks.needsKeyOf(task.getKey()))
+                        .isPresent());
   }
 
   /** The result of a job that only evaluates says which sites it does not count. */
@@ -787,15 +818,21 @@ public final class JobRunner {
             });
     context.progress().lessen(patience, others);
     RoundRules rules = context.spec().round();
+    // Round 0 is the whole of a job without rounds, and it collects the keys of secure aggregation.
+    boolean needsAll = round == 0 && (context.spec().rounds() == 0 || context.masks().isPresent());
     return new EvaluationPlan(
         round,
         wantedSites,
         gatherMillis,
-        rules.evaluationDeadlineMillis(),
+        Timeout.EVALUATION_DEADLINE.millis(rules.evaluationDeadlineMillis()),
         rules.rejoinGraceMillis(),
         rules.evaluationShare(),
         patience,
-        others);
+        others,
+        context.overtime(
+            Timeout.EVALUATION_DEADLINE,
+            rules.evaluationDeadlineMillis(),
+            needsAll ? Overtime.FOR_ALL_SITES : new Overtime(rules.quorum())));
   }
 
   private void nextRound() {
@@ -831,6 +868,11 @@ public final class JobRunner {
     RoundRules stated = context.spec().round();
     RoundRules rules = chosen.map(sites -> forCohort(stated, sites.size())).orElse(stated);
     Pace pace = context.pace();
+    // A resumed job has all its attempts again. At their default, the machine sees to that.
+    int usedAttempts =
+        forgetsRefusals && !context.outlastsLostSites()
+            ? recovered.map(Recovered::endedAttempts).orElse(0)
+            : 0;
     RoundPlan plan =
         new RoundPlan(
             round,
@@ -838,7 +880,7 @@ public final class JobRunner {
             rules.cohort(),
             rules.selectedSites(),
             rules.quorum(),
-            rules.deadlineMillis(),
+            Timeout.DEADLINE.millis(rules.deadlineMillis()),
             rules.rejoinGraceMillis(),
             !absent.isEmpty() && connected.size() + absent.size() >= rules.selectedSites()
                 ? 0
@@ -847,7 +889,7 @@ public final class JobRunner {
             pace.retryPauseMillis(),
             pace.aggregationLimitMillis(),
             context.spec().analysis() == null
-                ? rules.maxAttempts()
+                ? rules.maxAttempts() + usedAttempts
                 : Integer.MAX_VALUE, // it pauses
             context.progress().unresponsive(),
             context.masks().map(JobMasks::plan),
@@ -858,7 +900,10 @@ public final class JobRunner {
                     .map(AttemptRows::late)
                     .orElse(Set.of())
                 : Set.of(),
-            /* asksLostSitesAgain= */ false);
+            /* asksLostSitesAgain= */ false,
+            context.overtime(
+                Timeout.DEADLINE, rules.deadlineMillis(), new Overtime(rules.quorum())),
+            /* resumable= */ context.gateway().waitsForSites());
     if (base.next().isExchange()) {
       chosen = ExchangeSites.required(context.ledger(), context.job(), round, base.next());
       int asked = recovered.map(known -> known.tasks().size()).orElse(0);

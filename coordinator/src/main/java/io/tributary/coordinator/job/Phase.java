@@ -1,6 +1,7 @@
 package io.tributary.coordinator.job;
 
 import io.tributary.common.config.OneLine;
+import io.tributary.common.time.Timeout;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.ProtocolException;
 import io.tributary.common.wire.TaskId;
@@ -11,6 +12,7 @@ import io.tributary.common.wire.v1.TaskStage;
 import io.tributary.coordinator.round.EvaluationEvent;
 import io.tributary.coordinator.round.PhaseState;
 import io.tributary.coordinator.round.RoundEvent;
+import io.tributary.coordinator.round.SiteState;
 import io.tributary.coordinator.round.SiteTask;
 import java.util.Map;
 import java.util.Optional;
@@ -22,6 +24,9 @@ import org.slf4j.LoggerFactory;
 abstract class Phase {
   private static final Logger LOG = LoggerFactory.getLogger(Phase.class);
 
+  /** How long a phase that was taken up in overtime watches its sites before it estimates. */
+  private static final long MEASURING_MILLIS = 60_000;
+
   final JobContext context;
   final TaskMessages messages;
 
@@ -29,6 +34,7 @@ abstract class Phase {
   final ModelReference model;
 
   private Runnable cancelWake = () -> {};
+  private Runnable cancelNotice = () -> {};
 
   Phase(JobContext context, TaskMessages messages, ModelReference model) {
     this.context = context;
@@ -115,6 +121,38 @@ abstract class Phase {
   /** The watch over progress finds tasks of this phase that have stalled, from now on. */
   final void watchProgress() {
     context.progress().begin(this::stalled);
+    if (context.isFlexible(Timeout.STALL, context.spec().round().stallMillis())) {
+      context.progress().bearWith(site -> mayBeComputing(site) && needsEveryTask());
+    }
+  }
+
+  private boolean mayBeComputing(SiteName site) {
+    SiteTask task = state().tasks().get(site);
+    return task != null
+        && !(task.state() instanceof SiteState.Offered
+            || task.state() instanceof SiteState.Uploading);
+  }
+
+  /** Whether the phase would fall short if it gave up one more task. */
+  abstract boolean needsEveryTask();
+
+  /** Says for whom the phase waits after its deadline, and for how long, if it does. */
+  final Optional<String> delay() {
+    return state().inOvertime()
+        ? Optional.of(SlowSites.awaited(context, model, state().tasks()))
+        : Optional.empty();
+  }
+
+  /** Tells the operator if the last step has begun the overtime. */
+  final void announceOvertime(PhaseState before, TaskId.Kind kind) {
+    if (state().inOvertime() && !before.inOvertime()) {
+      cancelNotice =
+          context
+              .timer()
+              .schedule(
+                  context.now() + (before.tasks().isEmpty() ? MEASURING_MILLIS : 0),
+                  () -> delay().ifPresent(cause -> context.gateway().delayed(kind, cause)));
+    }
   }
 
   private void stalled(Map<SiteName, Long> pausesMillis) {
@@ -176,6 +214,7 @@ abstract class Phase {
   }
 
   final void cancelWake() {
+    cancelNotice.run();
     cancelWake.run();
   }
 }

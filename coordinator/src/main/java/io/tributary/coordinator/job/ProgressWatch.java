@@ -9,10 +9,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 
@@ -25,6 +27,9 @@ import java.util.stream.Collectors;
 final class ProgressWatch {
   /** Least time without progress after which a task counts as stalled, unless the job says it. */
   static final long LEAST_LIMIT_MILLIS = 60_000;
+
+  /** The same for a site that nobody can replace. It doubles with each of its stalls. */
+  private static final long NEEDED_LIMIT_MILLIS = 600_000;
 
   private static final int PAUSES_IN_LIMIT = 10;
   private static final long LEAST_BYTES_A_SECOND = 1_000;
@@ -42,6 +47,11 @@ final class ProgressWatch {
     private long movedBytes;
     private long done;
     private boolean held;
+    private long begunMillis;
+    private long begunBytes;
+    private long firstDone = -1; // by its first report on this connection
+    private long firstDoneMillis;
+    private long doneMillis;
   }
 
   /** What a site has shown so far. */
@@ -60,6 +70,7 @@ final class ProgressWatch {
   private final Map<SiteName, Long> idleBeforeMillis = new HashMap<>(); // on earlier connections
   private final Map<SiteName, Conduct> sites = new HashMap<>();
   private Consumer<SortedMap<SiteName, Long>> stalled = pauses -> {};
+  private Predicate<SiteName> needed = site -> false;
   private boolean looking;
   private long lookedMillis;
 
@@ -82,6 +93,12 @@ final class ProgressWatch {
     tasks.clear();
     idleBeforeMillis.clear();
     stalled = phase;
+    needed = site -> false;
+  }
+
+  /** Gives longer to the sites that the open phase cannot do without. */
+  void bearWith(Predicate<SiteName> neededSites) {
+    needed = neededSites;
   }
 
   /** The phase is over, or nothing may move it any more. */
@@ -93,6 +110,8 @@ final class ProgressWatch {
   void awaits(SiteName site) {
     Task task = new Task();
     mark(site, task);
+    task.begunMillis = task.sinceMillis;
+    task.begunBytes = task.movedBytes;
     tasks.put(site, task);
     if (!looking) {
       looking = true;
@@ -112,13 +131,46 @@ final class ProgressWatch {
   /** The site says how far it is; a total of 0 says that it works and cannot count its steps. */
   void worked(SiteName site, long done, long total) {
     Task task = tasks.get(site);
+    if (task != null && task.firstDone < 0 && total > 0) {
+      task.firstDone = done;
+      task.firstDoneMillis = timer.nowMillis();
+    }
     if (task != null && (total == 0 || (done > task.done && done <= total))) {
       Conduct conduct = conduct(site);
       conduct.longestPauseMillis =
           Math.max(conduct.longestPauseMillis, timer.nowMillis() - task.sinceMillis);
       task.done = done;
+      task.doneMillis = timer.nowMillis();
       progressed(site, task);
     }
+  }
+
+  /** Estimates the time for so many more steps, at the pace of the site's open task. */
+  OptionalLong millisForSteps(SiteName site, long steps) {
+    Task task = tasks.get(site);
+    return task == null
+        ? OptionalLong.empty()
+        : atPace(steps, task.done - task.firstDone, task.doneMillis - task.firstDoneMillis);
+  }
+
+  /** Estimates the time for so many more bytes, at the pace of the site's open transfer. */
+  OptionalLong millisForBytes(SiteName site, long bytes) {
+    Task task = tasks.get(site);
+    return task == null
+        ? OptionalLong.empty()
+        : atPace(bytes, bytesMoved(site), timer.nowMillis() - task.begunMillis);
+  }
+
+  /** Returns the bytes that the site's open transfer has moved. */
+  long bytesMoved(SiteName site) {
+    Task task = tasks.get(site);
+    return task == null ? 0 : movedBytes.applyAsLong(site) - task.begunBytes;
+  }
+
+  private static OptionalLong atPace(long lacking, long done, long millis) {
+    return lacking > 0 && done > 0 && millis > 0
+        ? OptionalLong.of((long) ((double) lacking * millis / done))
+        : OptionalLong.empty();
   }
 
   /** Nothing is expected from the site any more, or it is away. To connect again is no progress. */
@@ -246,7 +298,8 @@ final class ProgressWatch {
           long idleMillis = pauseMillis + idleBeforeMillis.getOrDefault(site, 0L);
           if (task.held || moved * MILLIS >= LEAST_BYTES_A_SECOND * Math.max(1, pauseMillis)) {
             progressed(site, task);
-          } else if (idleMillis >= limitMillis(site)) {
+          } else if (idleMillis >= limitMillis(site)
+              && (idleMillis >= neededLimitMillis(site) || !needed.test(site))) {
             pauses.put(site, idleMillis);
           }
         });
@@ -266,6 +319,13 @@ final class ProgressWatch {
     Conduct conduct = conduct(site);
     conduct.stalls++;
     conduct.owedEvaluations = 1 << (2 * Math.min(MAX_STALLS, conduct.stalls));
+  }
+
+  private long neededLimitMillis(SiteName site) {
+    Conduct conduct = conduct(site);
+    return Math.max(
+        NEEDED_LIMIT_MILLIS << Math.min(MAX_STALLS, conduct.stalls),
+        PAUSES_IN_LIMIT * conduct.longestPauseMillis);
   }
 
   private long limitMillis(SiteName site) {

@@ -12,6 +12,7 @@ import io.tributary.common.masks.MaskedSum;
 import io.tributary.common.masks.Members;
 import io.tributary.common.masks.SummedValues;
 import io.tributary.common.store.CrashMoment;
+import io.tributary.common.time.Timeout;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
@@ -229,6 +230,11 @@ final class RoundDriver extends Phase {
   }
 
   @Override
+  boolean needsEveryTask() {
+    return machine.needsEveryTask(state);
+  }
+
+  @Override
   boolean owns(TaskId task) {
     return !ended
         && !detached
@@ -349,6 +355,7 @@ final class RoundDriver extends Phase {
     }
     RoundState before = state;
     state = step.state();
+    announceOvertime(before, TaskId.Kind.TRAIN);
     if (before.getClass() != state.getClass()) {
       context.gateway().needChanged();
       cancelTick.run();
@@ -413,13 +420,13 @@ final class RoundDriver extends Phase {
           .forEach(context.progress()::stalled);
     } else if (effect instanceof RoundEffect.Open open) {
       open(open.contributions());
+    } else if (effect instanceof RoundEffect.OutOfTime late) {
+      pausing = SlowSites.outOfTime(context, name(), Timeout.DEADLINE, late.tasks());
     } else if (effect instanceof RoundEffect.SetAside) {
       pausing =
           "%s is not opened after round.opening-millis (%s). `tributary job resume %s` asks again; members destroy their keys from %s on"
               .formatted(
-                  model.next().isExchange()
-                      ? "an exchange that solves the head"
-                      : "round " + model.next().round(),
+                  name(),
                   opening.map(asked -> asked.obstacles(true)).orElse("nobody was asked yet"),
                   context.job().name(),
                   LocalDate.ofInstant(
@@ -427,7 +434,7 @@ final class RoundDriver extends Phase {
                           .wallClock()
                           .instant()
                           .minusMillis(
-                              plan.masks().orElseThrow().openingMillis() + plan.deadlineMillis())
+                              plan.masks().orElseThrow().openingMillis() + collectingMillis())
                           .plus(MaskKey.LIFE),
                       ZoneOffset.UTC));
     } else if (effect instanceof RoundEffect.Fold fold) {
@@ -454,6 +461,19 @@ final class RoundDriver extends Phase {
         }
       }
     }
+  }
+
+  private String name() {
+    return model.next().isExchange()
+        ? "an exchange that solves the head"
+        : "round " + model.next().round();
+  }
+
+  /** Returns an upper bound of the time for which the closed attempt has collected updates. */
+  private long collectingMillis() {
+    return Math.max(
+        plan.deadlineMillis(),
+        ledger.attempt(context.runId(), plan.round()).orElseThrow().elapsedMillis());
   }
 
   private List<FoldInput> inputs(List<RoundEffect.Contribution> updates) {
@@ -554,7 +574,9 @@ final class RoundDriver extends Phase {
 
   private long remainingMillis() {
     return state instanceof RoundState.Collecting collecting
-        ? collecting.startedMillis() + plan.deadlineMillis() - context.now()
+        ? collecting.startedMillis()
+            + plan.overtime().longestMillis(plan.deadlineMillis())
+            - context.now()
         : plan.deadlineMillis();
   }
 

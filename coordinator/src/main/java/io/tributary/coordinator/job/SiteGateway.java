@@ -41,6 +41,9 @@ public interface SiteGateway {
   /** The job has moved on, and may need other sites now. */
   default void needChanged() {}
 
+  /** A round or an evaluation goes on after its default deadline; the cause is for people. */
+  default void delayed(TaskId.Kind kind, String cause) {}
+
   /** Whether the job's clock is stopped while it lacks sites, so that it can wait for them. */
   default boolean waitsForSites() {
     return false;

@@ -71,8 +71,8 @@ public record JobRow(
   }
 
   /**
-   * Whether the job has failed for lack of sites. It is stored as paused, so that its accepted
-   * updates stay and it can be resumed.
+   * Whether the job has failed for lack of sites, or of time. It is stored as paused, so that its
+   * accepted updates stay and it can be resumed.
    */
   public boolean isStranded() {
     return state == JobState.PAUSED && reason.startsWith(STRANDED);

@@ -102,7 +102,7 @@ public final class EvaluationMachine {
       tasks.put(site, plan.offer(site));
       effects.add(new RoundEffect.Offer(site, ATTEMPT));
     }
-    return new Evaluating(now, OptionalLong.empty(), SiteTasks.of(tasks));
+    return new Evaluating(now, OptionalLong.empty(), SiteTasks.of(tasks), false);
   }
 
   private EvaluationState evaluate(
@@ -137,20 +137,34 @@ public final class EvaluationMachine {
               : "every site that is waited for has answered or is gone";
       return finish(reason, Outcome.LATE, tasks, effects);
     }
-    if (now - state.startedMillis() >= plan.deadlineMillis()) {
+    long elapsedMillis = now - state.startedMillis();
+    boolean pastDeadline = elapsedMillis >= plan.deadlineMillis();
+    if (pastDeadline && !plan.overtime().until(neededReports(tasks)).goesOn(tasks, elapsedMillis)) {
       return finish(
-          "the evaluation deadline of " + plan.deadlineMillis() + " ms passed",
+          plan.overtime().passed("evaluation deadline", plan.deadlineMillis(), elapsedMillis),
           Outcome.LATE,
           tasks,
           effects);
     }
-    Evaluating next = new Evaluating(state.startedMillis(), state.enoughMillis(), tasks);
+    Evaluating next =
+        new Evaluating(state.startedMillis(), state.enoughMillis(), tasks, pastDeadline);
     if (next.enoughMillis().isEmpty() && tasks.waitedFor() == 0 && isQuorum(tasks)) {
-      next = new Evaluating(state.startedMillis(), OptionalLong.of(now), tasks);
+      next = new Evaluating(state.startedMillis(), OptionalLong.of(now), tasks, pastDeadline);
     }
     return next.enoughMillis().isPresent() && now >= patienceEnds(next)
         ? finish("a quorum had answered, the round's sites too", Outcome.LATE, tasks, effects)
         : next;
+  }
+
+  /** Whether the evaluation would fall short if it gave up one more task. */
+  public boolean needsEveryTask(EvaluationState state) {
+    return state.tasks().results() + state.tasks().working() <= neededReports(state.tasks());
+  }
+
+  private int neededReports(SiteTasks tasks) {
+    long asked =
+        tasks.values().stream().filter(task -> !task.isDeclined() && !task.isEjected()).count();
+    return Math.max(plan.overtime().neededResults(), (int) Math.ceil(plan.quorum() * asked));
   }
 
   /** Whether enough have answered of those that have or still may. */
@@ -218,7 +232,9 @@ public final class EvaluationMachine {
       return OptionalLong.of(gathering.sinceMillis() + plan.gatherMillis());
     }
     if (state instanceof Evaluating evaluating) {
-      long deadline = evaluating.startedMillis() + plan.deadlineMillis();
+      long deadline =
+          evaluating.startedMillis()
+              + (evaluating.inOvertime() ? Overtime.LIMIT_MILLIS : plan.deadlineMillis());
       if (evaluating.enoughMillis().isPresent()) {
         deadline = Math.min(deadline, patienceEnds(evaluating));
       }

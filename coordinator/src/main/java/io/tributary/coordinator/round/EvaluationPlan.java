@@ -16,6 +16,7 @@ import java.util.Map;
  * @param quorum share of the asked sites that must answer, above 0 to 1
  * @param patience how long single sites are waited for
  * @param othersPatience how long all others are
+ * @param overtime whether it may go on after its deadline; if so, then also for its quorum
  */
 public record EvaluationPlan(
     int round,
@@ -25,7 +26,8 @@ public record EvaluationPlan(
     long rejoinGraceMillis,
     double quorum,
     Map<SiteName, Patience> patience,
-    Patience othersPatience) {
+    Patience othersPatience,
+    Overtime overtime) {
   /**
    * Least time for sites with {@link Patience#SHORT} after the others have answered: evaluations
    * that are done in a moment differ by more than a moment.

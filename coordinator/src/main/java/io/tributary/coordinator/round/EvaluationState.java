@@ -37,7 +37,8 @@ public sealed interface EvaluationState extends PhaseState {
    * @param enoughMillis since when all that must answer have done so
    * @param tasks every asked site
    */
-  record Evaluating(long startedMillis, OptionalLong enoughMillis, SiteTasks tasks)
+  record Evaluating(
+      long startedMillis, OptionalLong enoughMillis, SiteTasks tasks, boolean inOvertime)
       implements EvaluationState {}
 
   /** Over, with or without reports; the reason why it closed is for people. */

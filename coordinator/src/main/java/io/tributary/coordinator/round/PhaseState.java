@@ -22,4 +22,9 @@ public sealed interface PhaseState permits RoundState, EvaluationState {
   default boolean isEnded() {
     return false;
   }
+
+  /** Whether the phase goes on after its deadline: see {@link Overtime}. */
+  default boolean inOvertime() {
+    return false;
+  }
 }

@@ -54,6 +54,11 @@ public record Recovered(
         (site, task) -> late.contains(site) ? task.with(new SiteState.Uploading(0, 0)) : task);
   }
 
+  /** Returns how many attempts have been aborted. */
+  public int endedAttempts() {
+    return stage == Stage.ABORTED ? attempt : attempt - 1;
+  }
+
   Roster roster(SortedSet<SiteName> connected, RoundPlan plan, int excused) {
     SiteTasks counting = counting(plan.cohort());
     return new Roster(

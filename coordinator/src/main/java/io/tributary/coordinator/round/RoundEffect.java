@@ -118,6 +118,9 @@ public sealed interface RoundEffect {
   /** The members have not answered in time: pause the job. */
   record SetAside() implements RoundEffect {}
 
+  /** The last attempt has ended with these tasks, for lack of time: keep the round for a resume. */
+  record OutOfTime(SiteTasks tasks) implements RoundEffect {}
+
   /** One update of a fold; its attempt may be an earlier one. */
   record Contribution(SiteName site, int attempt, UpdateReceipt receipt) {}
 

@@ -52,6 +52,8 @@ import java.util.stream.Collectors;
  * any other but Committed, Aborted(last) ──Stopped──► Aborted(last)
  * </pre>
  *
+ * <p>A default deadline gives way to sites that the round needs: see {@link Overtime}.
+ *
  * <p>What must outlive a crash is a {@link RoundEffect.Persist} and comes before what it allows:
  * the attempt and each replacement before its offers, a refusal before its answer, the settled
  * cohort before the fold, an abort before any site is told. {@link #resume} goes on from what those
@@ -141,7 +143,7 @@ public final class RoundMachine {
    * The ledger does not say why earlier attempts failed, so the job gets the benefit of the doubt.
    */
   private Roster roster(Recovered known, SortedSet<SiteName> connected) {
-    int ended = known.stage() == Recovered.Stage.ABORTED ? known.attempt() : known.attempt() - 1;
+    int ended = known.endedAttempts();
     return known.roster(
         connected, plan, outlastsLostSites && ended < MAX_ATTEMPTS_WITH_LOST_SITES ? ended : 0);
   }
@@ -159,7 +161,10 @@ public final class RoundMachine {
                       ? mine.lostAt(now)
                       : mine;
                 });
-    RoundState next = settle(roster, now - known.elapsedMillis(), now, tasks, effects);
+    boolean inOvertime = known.elapsedMillis() >= plan.deadlineMillis();
+    RoundState next =
+        settle(
+            new Collecting(roster, now - known.elapsedMillis(), tasks, inOvertime), now, effects);
     if (next instanceof Collecting) {
       next.tasks()
           .where(SiteTask::isAtWork)
@@ -241,7 +246,7 @@ public final class RoundMachine {
       SiteTasks tasks = roster.retained().with(offered);
       effects.add(new RoundEffect.OpenAttempt(roster.attempt(), roster.known(tasks)));
       selected.forEach(site -> effects.add(new RoundEffect.Offer(site, roster.attempt())));
-      return settle(roster, now, now, tasks, effects);
+      return settle(new Collecting(roster, now, tasks, false), now, effects);
     }
     if (now - sinceMillis >= plan.startWaitMillis()) {
       String reason =
@@ -342,7 +347,10 @@ public final class RoundMachine {
         answer(tasks, event, effects);
       }
     }
-    return settle(roster, state.startedMillis(), event.nowMillis(), tasks, effects);
+    return settle(
+        new Collecting(roster, state.startedMillis(), tasks, state.inOvertime()),
+        event.nowMillis(),
+        effects);
   }
 
   /** Whether no site could be asked in the place of a site that was given up. */
@@ -371,7 +379,10 @@ public final class RoundMachine {
               release(site, before.get(site), Outcome.LATE, task.state().reason(), effects));
       effects.addAll(offers);
     }
-    return settle(roster, state.startedMillis(), event.nowMillis(), tasks, effects);
+    return settle(
+        new Collecting(roster, state.startedMillis(), tasks, state.inOvertime()),
+        event.nowMillis(),
+        effects);
   }
 
   /** Adds tasks for sites that have none, in place of some that are given up. */
@@ -387,11 +398,17 @@ public final class RoundMachine {
   }
 
   /** Decides after every event whether the round goes on, closes or aborts. */
-  private RoundState settle(
-      Roster roster, long startedMillis, long now, SiteTasks found, List<RoundEffect> effects) {
-    SiteTasks tasks = found.expired(now, plan.rejoinGraceMillis());
+  private RoundState settle(Collecting found, long now, List<RoundEffect> effects) {
+    Roster roster = found.roster();
+    SiteTasks tasks = found.tasks().expired(now, plan.rejoinGraceMillis());
     int durable = tasks.results();
-    boolean overdue = now - startedMillis >= plan.deadlineMillis();
+    long elapsedMillis = now - found.startedMillis();
+    boolean pastDeadline = elapsedMillis >= plan.deadlineMillis();
+    boolean inOvertime =
+        pastDeadline
+            && plan.overtime().goesOn(tasks, elapsedMillis)
+            && (found.inOvertime() || !triesOthers(roster, tasks));
+    boolean overdue = pastDeadline && !inOvertime;
     Roster next = roster;
     String closing;
     if (durable >= plan.cohort()) {
@@ -401,14 +418,14 @@ public final class RoundMachine {
               + (plan.cohort() == 1 ? " update" : " updates")
               + " was complete";
     } else if (overdue) {
-      closing = "the deadline of " + plan.deadlineMillis() + " ms passed";
+      closing = plan.overtime().passed("deadline", plan.deadlineMillis(), elapsedMillis);
       next = overdue(roster, tasks, effects);
     } else if (tasks.working() == 0) {
       closing = "no selected site was still working";
     } else if (tasks.waitedFor() == 0 && durable >= plan.quorum()) {
       closing = "the round stopped waiting for sites that had stalled,";
     } else {
-      return new Collecting(roster, startedMillis, tasks);
+      return new Collecting(roster, found.startedMillis(), tasks, inOvertime);
     }
     closing += " with " + durable + (durable == 1 ? " update" : " updates");
     if (plan.asksLostSitesAgain()
@@ -420,9 +437,45 @@ public final class RoundMachine {
     if (durable < plan.quorum()) {
       String reason = closing + " of a quorum of " + plan.quorum();
       Roster counted = excuses(roster.attempt(), tasks) ? next.excusing() : next;
-      return abort(counted, now, reason, isLast(roster, tasks), tasks, effects);
+      boolean last =
+          isLast(roster, tasks)
+              || (found.inOvertime() && overdue && elapsedMillis >= Overtime.LIMIT_MILLIS);
+      boolean outOfTime =
+          last
+              && plan.resumable()
+              && (overdue
+                  || tasks.values().stream()
+                      .anyMatch(task -> task.state() instanceof SiteState.Late));
+      Aborted aborted = abort(counted, now, reason, last && !outOfTime, tasks, effects);
+      if (outOfTime) {
+        effects.add(new RoundEffect.OutOfTime(aborted.tasks()));
+      }
+      return aborted;
     }
     return close(next, now, closing, tasks, effects);
+  }
+
+  /**
+   * Whether a further attempt is better than overtime: some site has shown that the deadline can be
+   * met, and enough others are free.
+   */
+  private boolean triesOthers(Roster roster, SiteTasks tasks) {
+    return tasks.results() > 0
+        && !isLast(roster, tasks)
+        && tasks.results() + spareSites(roster, tasks) >= plan.overtime().neededResults();
+  }
+
+  /** Whether the round would fall short if it gave up one more task. */
+  public boolean needsEveryTask(RoundState state) {
+    SiteTasks tasks = state.tasks();
+    return tasks.results() + tasks.working() + spareSites(state.roster(), tasks)
+        <= Math.max(plan.quorum(), plan.overtime().neededResults());
+  }
+
+  private static long spareSites(Roster roster, SiteTasks tasks) {
+    return roster.eligible().stream()
+        .filter(site -> !tasks.containsKey(site) && !roster.unresponsive().contains(site))
+        .count();
   }
 
   /** An attempt in which a site declined does not count, unless that site was asked again. */
@@ -509,7 +562,9 @@ public final class RoundMachine {
                   : plan.startWaitMillis()));
     }
     if (state instanceof Collecting collecting) {
-      long deadline = collecting.startedMillis() + plan.deadlineMillis();
+      long deadline =
+          collecting.startedMillis()
+              + (collecting.inOvertime() ? Overtime.LIMIT_MILLIS : plan.deadlineMillis());
       return OptionalLong.of(collecting.tasks().nextLookMillis(deadline, plan.rejoinGraceMillis()));
     }
     if (state instanceof RoundState.Opening opening) {

@@ -26,6 +26,8 @@ import java.util.SortedSet;
  * @param masks of a masked round
  * @param stillAtWork sites whose late work goes on: selected first
  * @param asksLostSitesAgain whether an attempt that has lost a site is repeated despite its quorum
+ * @param overtime whether an attempt may go on after its deadline
+ * @param resumable whether a round that runs out of time is set aside, and does not fail
  */
 public record RoundPlan(
     int round,
@@ -43,7 +45,9 @@ public record RoundPlan(
     Set<SiteName> unresponsive,
     Optional<Masks> masks,
     Set<SiteName> stillAtWork,
-    boolean asksLostSitesAgain) {
+    boolean asksLostSitesAgain,
+    Overtime overtime,
+    boolean resumable) {
 
   /**
    * A round starts with {@code threshold} of the members that have their keys, and waits so long

@@ -145,7 +145,8 @@ public sealed interface RoundState extends PhaseState {
    * @param startedMillis when the tasks were offered
    * @param tasks every selected site and every retained one
    */
-  record Collecting(Roster roster, long startedMillis, SiteTasks tasks) implements RoundState {}
+  record Collecting(Roster roster, long startedMillis, SiteTasks tasks, boolean inOvertime)
+      implements RoundState {}
 
   /**
    * A masked round is closed; the members are asked for the sum of its keys.

@@ -83,6 +83,8 @@ final class World implements SiteGateway, Timer {
   final List<CrashMoment> passed = new ArrayList<>();
   JobRunner runner;
   int restarts;
+  boolean deployed;
+  final List<String> delays = new ArrayList<>();
   private final Map<SiteName, ScriptedSite> sites = new TreeMap<>();
   private final Set<SiteName> connected = new TreeSet<>();
   private final VirtualTime time = new VirtualTime();
@@ -512,6 +514,16 @@ final class World implements SiteGateway, Timer {
   @Override
   public long movedBytes(SiteName site) {
     return moved.getOrDefault(site, 0L);
+  }
+
+  @Override
+  public boolean waitsForSites() {
+    return deployed;
+  }
+
+  @Override
+  public void delayed(TaskId.Kind kind, String cause) {
+    delays.add(cause);
   }
 
   @Override

@@ -32,7 +32,8 @@ class EvaluationMachineTest {
 
   private static EvaluationPlan plan(
       long deadlineMillis, Map<SiteName, Patience> patience, Patience others) {
-    return new EvaluationPlan(1, 2, 300, deadlineMillis, 1_000, 0.5, patience, others);
+    return new EvaluationPlan(
+        1, 2, 300, deadlineMillis, 1_000, 0.5, patience, others, Overtime.NONE);
   }
 
   private void take(EvaluationEvent event) {

@@ -37,6 +37,8 @@ final class Rounds {
         Set.of(),
         Optional.empty(),
         Set.of(),
+        false,
+        Overtime.NONE,
         false);
   }
 
@@ -58,6 +60,8 @@ final class Rounds {
         unresponsive,
         Optional.empty(),
         Set.of(),
+        false,
+        Overtime.NONE,
         false);
   }
 

@@ -166,6 +166,11 @@ final class ActiveJobs {
       return membership.isDeployed();
     }
 
+    @Override
+    public void delayed(TaskId.Kind kind, String cause) {
+      wait.tellDelay(kind, cause);
+    }
+
     boolean isDeclinedBy(SiteName site) {
       return answers.of(site).kind() == AnswerRow.Kind.DECLINED;
     }
@@ -186,6 +191,7 @@ final class ActiveJobs {
         return Optional.of("asks its sites");
       }
       return wait.cause()
+          .or(runner::delay)
           .or(
               () ->
                   parked

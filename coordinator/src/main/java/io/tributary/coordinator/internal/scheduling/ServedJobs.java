@@ -470,6 +470,8 @@ public final class ServedJobs implements Jobs {
         end(job.row());
       } else if (job.siteWait().failure().isPresent()) {
         strand(job, job.siteWait().failure().get());
+      } else if (summary.orElseThrow().reason().startsWith(JobRow.STRANDED)) { // out of time
+        strand(job, summary.orElseThrow().reason());
       } else {
         ledger.setJobState(job.runId(), JobState.PAUSED, summary.orElseThrow().reason());
         announce(row(job.runId()));

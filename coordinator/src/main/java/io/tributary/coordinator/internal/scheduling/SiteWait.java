@@ -2,7 +2,9 @@ package io.tributary.coordinator.internal.scheduling;
 
 import io.tributary.common.audit.Audit;
 import io.tributary.common.job.RoundRules;
+import io.tributary.common.time.Timeout;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.wire.TaskId;
 import io.tributary.coordinator.job.JobRunner;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.Timer;
@@ -11,6 +13,7 @@ import io.tributary.coordinator.ledger.NewestMap;
 import io.tributary.coordinator.round.Attendance;
 import io.tributary.coordinator.round.Attendance.Kind;
 import io.tributary.coordinator.round.Attendance.Outlook;
+import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -36,8 +39,7 @@ final class SiteWait {
   /** The same event is not repeated sooner, however often a site comes and goes. */
   private static final long REPEAT_MILLIS = 600_000;
 
-  private static final long DEFAULT_WAIT_MILLIS =
-      RoundRules.builder().cohort(1).build().startWaitMillis();
+  private static final long DELAY_REPEAT_MILLIS = 3_600_000;
 
   private final JobRow job;
   private final JobRunner runner;
@@ -52,6 +54,7 @@ final class SiteWait {
   private final Countdown cohortWait;
   private final Countdown repeat;
   private final Map<String, Long> toldAtMillis = new NewestMap<>(64);
+  private final Map<TaskId.Kind, Long> delayToldAtMillis = new EnumMap<>(TaskId.Kind.class);
   private Attendance attendance = new Attendance(new TreeMap<>(), 0, false);
   private boolean lacksSites;
   private boolean stepsAside;
@@ -114,17 +117,15 @@ final class SiteWait {
     RoundRules rules = job.spec().round();
     boolean blocked = stopsClock() && !runner.isOpening();
     boolean bounded = !waitsForEver() || dependsOnFailingSite();
-    ownWait.runWhile(blocked && bounded && !postponed, rules.startWaitMillis());
+    long waitMillis = Timeout.START_WAIT.millis(rules.startWaitMillis());
+    ownWait.runWhile(blocked && bounded && !postponed, waitMillis);
     stewardWait.runWhile(blocked && bounded, RoundRules.MAX_WAIT_MILLIS);
     lastAnswers.runWhile(outlook == Outlook.FAILS, NOTICE_MILLIS);
     cohortWait.runWhile(!lacksSites && gathersOnlyLostSites(), rules.rejoinGraceMillis());
     if (lastAnswers.isOver() || (outlook == Outlook.FAILS && blocked && !answers.awaitsAny())) {
       fail("");
     } else if (ownWait.isOver() || stewardWait.isOver()) {
-      fail(
-          " within "
-              + (ownWait.isOver() ? rules.startWaitMillis() : RoundRules.MAX_WAIT_MILLIS)
-              + " ms");
+      fail(" within " + (ownWait.isOver() ? waitMillis : RoundRules.MAX_WAIT_MILLIS) + " ms");
     } else if (cohortWait.isOver()) {
       runner.startWithout(rules.cohort());
     }
@@ -160,10 +161,9 @@ final class SiteWait {
     return waitsForEver(membership, job.spec().round());
   }
 
-  /** A stored job states every default, so a wait of its own is one that differs from that. */
   static boolean waitsForEver(Membership membership, RoundRules rules) {
     return membership.mode() == Membership.Mode.SERVING
-        && rules.startWaitMillis() == DEFAULT_WAIT_MILLIS;
+        && Timeout.START_WAIT.isDefault(rules.startWaitMillis(), false);
   }
 
   /** Whether a job with a quorum waits for sites that were here before, not for new ones. */
@@ -197,6 +197,16 @@ final class SiteWait {
       toldAtMillis.put(awaited, timer.nowMillis());
       LOG.warn("job={} waits for {}", job.name(), awaited);
       audit.get().event("waits", job.name(), "Job " + job.name() + " waits for " + awaited);
+    }
+  }
+
+  /** Calls the operator about slow sites. They are slow in every round, so this is rationed. */
+  void tellDelay(TaskId.Kind kind, String cause) {
+    LOG.info("job={} {}", job.name(), cause);
+    Long last = delayToldAtMillis.get(kind);
+    if (last == null || timer.nowMillis() - last >= DELAY_REPEAT_MILLIS) {
+      delayToldAtMillis.put(kind, timer.nowMillis());
+      audit.get().event("waits", job.name(), "Job " + job.name() + " " + cause);
     }
   }
 
