@@ -9,18 +9,25 @@ import io.tributary.lab.faults.process.FakeProcess;
 import java.io.IOException;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
 
 /**
  * A site's training thread in virtual time: one piece of work after another, each lasting as long
  * as it is told. The work itself is done in one instant at its end.
  */
 final class FakeTaskExecutor implements TaskExecutor {
+  private static final long STEP_MILLIS = 20_000;
+
   private final FakeProcess process;
   private final LongSupplier durationMillis;
+  private final ToLongFunction<TaskId> extraMillis;
   private Piece<?> running;
   private Piece<?> waiting;
 
-  FakeTaskExecutor(FakeProcess process, LongSupplier durationMillis) {
+  /** During its {@code extraMillis}, a piece of work reports steady progress. */
+  FakeTaskExecutor(
+      FakeProcess process, LongSupplier durationMillis, ToLongFunction<TaskId> extraMillis) {
+    this.extraMillis = extraMillis;
     this.process = process;
     this.durationMillis = durationMillis;
   }
@@ -30,6 +37,7 @@ final class FakeTaskExecutor implements TaskExecutor {
       TaskId task, Work<R> work, ProgressListener progress, Consumer<Ending<R>> whenEnded) {
     process.requireAlive();
     Piece<R> piece = new Piece<>(task.toString(), work, progress, whenEnded);
+    piece.steps = extraMillis.applyAsLong(task) / STEP_MILLIS;
     Piece<?> replaced = waiting;
     waiting = piece;
     if (replaced != null) {
@@ -44,7 +52,7 @@ final class FakeTaskExecutor implements TaskExecutor {
       Piece<?> next = waiting;
       waiting = null;
       running = next;
-      process.later(durationMillis.getAsLong(), next::run);
+      process.later(durationMillis.getAsLong(), () -> next.step(0));
     }
   }
 
@@ -55,6 +63,7 @@ final class FakeTaskExecutor implements TaskExecutor {
     private final ProgressListener progress;
     private final Consumer<Ending<R>> whenEnded;
     private boolean cancelled;
+    private long steps;
 
     Piece(String name, Work<R> work, ProgressListener progress, Consumer<Ending<R>> whenEnded) {
       this.name = name;
@@ -76,7 +85,16 @@ final class FakeTaskExecutor implements TaskExecutor {
       whenEnded.accept(new Ending.Cancelled<>());
     }
 
-    void run() {
+    void step(long done) {
+      if (cancelled || done == steps) {
+        run();
+      } else {
+        progress.progress(done, steps);
+        process.later(STEP_MILLIS, () -> step(done + 1));
+      }
+    }
+
+    private void run() {
       Ending<R> ending = result();
       running = null;
       startNext();

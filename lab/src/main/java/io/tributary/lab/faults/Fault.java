@@ -70,6 +70,9 @@ public sealed interface Fault {
   /** The job's operator pauses it, and resumes it after a while. */
   record Pause(long atMillis, long millis) implements Fault {}
 
+  /** A site trains the first job's first round steadily, but for so long. */
+  record SlowSite(int site, long millis) implements Fault {}
+
   /** A wall clock jumps. */
   record ClockJump(int host, long atMillis, long byMillis) implements Fault {}
 

@@ -220,6 +220,7 @@ final class Invariants {
       return;
     }
     TaskOutcome outcome = message.getTaskOutcome();
+    Studies.checkSlowWorkCounts(world.schedule, site, outcome);
     if (outcome.getCode() == OutcomeCode.OUTCOME_CODE_ACCEPTED
         && outcome.getKey().getKind() == TaskKind.TASK_KIND_TRAIN) {
       receiptSent(site, outcome);

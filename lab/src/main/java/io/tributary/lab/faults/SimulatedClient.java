@@ -52,7 +52,10 @@ final class SimulatedClient extends SimulatedHost {
                     site,
                     loop,
                     world.masks.map(masks -> masks.watching(name, listener)).orElse(listener)),
-            new FakeTaskExecutor(life, this::durationMillis),
+            new FakeTaskExecutor(
+                life,
+                this::durationMillis,
+                task -> Studies.extraMillis(world.schedule, site, task)),
             clock,
             world.notary,
             crashPoint(life),

@@ -138,7 +138,12 @@ public final class Simulation {
       long calmAt = schedule.calmAfterMillis();
       events.schedule(calmAt, this::calm);
       masks.filter(any -> !schedule.hasStudies()).ifPresent(any -> resumeNowAndThen());
-      long end = calmAt + schedule.job().rounds() * ROUND_BOUND_MILLIS;
+      long end =
+          calmAt
+              + schedule.job().rounds() * ROUND_BOUND_MILLIS
+              + (schedule.faults().stream().anyMatch(Fault.SlowSite.class::isInstance)
+                  ? 3 * Studies.MAX_SLOW_MILLIS
+                  : 0);
       while (!(calm && ended())) {
         fingerprint = step(fingerprint);
         if (events.nowMillis() > end) {

@@ -5,6 +5,8 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.wire.TaskId;
+import io.tributary.common.wire.v1.TaskOutcome;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
@@ -20,7 +22,8 @@ import org.jspecify.annotations.NullMarked;
 /**
  * Turns a schedule into one of a coordinator that serves three jobs: the drawn one, a mistyped one
  * that every site declines, and a second study at all sites but one. That site is away for twice
- * the default wait. Nobody resumes a job, and both good ones must complete.
+ * the default wait. In every fourth schedule it also needs longer than the default deadline. Nobody
+ * resumes a job, and both good ones must complete.
  */
 @NullMarked
 final class Studies {
@@ -28,6 +31,7 @@ final class Studies {
   private static final String SECOND = "second";
   private static final String DECLINE = "no column for xx";
   private static final long ABSENCE_MILLIS = 1_200_000;
+  static final long MAX_SLOW_MILLIS = 800_000;
   private static final long STREAM = 0x57d1e5;
 
   private Studies() {}
@@ -54,6 +58,9 @@ final class Studies {
       faults.add(
           new Fault.Decline(
               drawn.sites(), random.nextBoolean() ? random.nextLong(60_000) : Long.MAX_VALUE));
+    }
+    if (drawn.seed() % 4 == 0) {
+      faults.add(new Fault.SlowSite(1, random.nextLong(660_000, MAX_SLOW_MILLIS)));
     }
     JobSpec job =
         Kinds.with(
@@ -105,6 +112,30 @@ final class Studies {
                             && nowMillis < decline.untilMillis());
     if (declines || job.name().equals(MISTYPED)) {
       throw new TaskRefusedException(DECLINE);
+    }
+  }
+
+  /** Returns how much longer than usual a site needs for a task. */
+  static long extraMillis(Schedule schedule, SiteName site, TaskId task) {
+    for (Fault fault : schedule.faults()) {
+      if (fault instanceof Fault.SlowSite slow
+          && Schedule.site(slow.site()).equals(site)
+          && task.kind() == TaskId.Kind.TRAIN
+          && task.round() == 1
+          && task.runId().startsWith(schedule.job().name() + ".")) {
+        return slow.millis();
+      }
+    }
+    return 0;
+  }
+
+  /** Throws if the deadline ends the task of a slow site that nobody can replace. */
+  static void checkSlowWorkCounts(Schedule schedule, SiteName site, TaskOutcome outcome) {
+    if (outcome.getReason().contains("deadline")
+        && schedule.job().round().quorum() == schedule.sites()
+        && extraMillis(schedule, site, TaskId.fromProto(outcome.getKey())) > 0) {
+      throw new Violation(
+          Violation.Promise.SLOW_WORK_COUNTS, site + " is told: " + outcome.getReason());
     }
   }
 

@@ -26,6 +26,8 @@ public final class Violation extends RuntimeException {
     ROUND_ENDS,
     /** A lost site or a declined job holds up no other job, and fails no good one. */
     QUEUE_MOVES,
+    /** A round that needs every site takes no task from one that makes progress. */
+    SLOW_WORK_COUNTS,
     /** Sites end up with an empty outbox, their receipts and the log. */
     SITES_SETTLE,
     /** Nothing of an ended run is left in the spool. */

@@ -91,6 +91,32 @@ class SimulationTest {
     play(-Schedule.STUDIES - SCHEDULES / 64, -Schedule.STUDIES);
   }
 
+  @Test
+  @Tag("slow")
+  void aSlowSiteThatIsNeededLosesItsWorkOnlyToAStatedDeadline() {
+    RoundRules.Builder rules = RoundRules.builder().cohort(2);
+
+    assertThat(withSlowSite(rules).violation()).isEmpty();
+    assertThat(withSlowSite(rules.deadlineMillis(600_000L)).violation().map(Violation::promise))
+        .contains(Violation.Promise.SLOW_WORK_COUNTS);
+  }
+
+  private static Outcome withSlowSite(RoundRules.Builder rules) {
+    return Simulation.run(
+        new Schedule(
+            Schedule.STUDIES,
+            2,
+            false,
+            false,
+            false,
+            Schedule.Keeping.PLAIN,
+            Schedule.job(1, 1, rules.build()),
+            List.of(new Fault.SlowSite(1, 700_000)),
+            900_000),
+        Build.SOUND,
+        0);
+  }
+
   private static void play(long first, long last) throws InterruptedException {
     AtomicLong next = new AtomicLong(first);
     ConcurrentLinkedQueue<Long> broken = new ConcurrentLinkedQueue<>();
