@@ -189,7 +189,7 @@ class Deployed(Case):
         simulated = tributary.simulate(job, {"a": SITES["c"]}, Both)
         self.assertEqual((run.weights["w"], simulated.weights["w"], simulated["times"]), (6, 6, [0, 1, 2, 3]))
         self.assertFalse(np.isclose(run.weights["noise"], simulated.weights["noise"], atol=0).any())
-        self.assertEqual(next(Path("a").glob("trainers/*/seed.key")).stat().st_mode & 0o77, 0)
+        self.assertEqual(Path("a/results").stat().st_mode & 0o77, 0)
         mlflow = self.mlflow()
         logged = mlflow.get_run(tributary.log_to_mlflow(run, "real"))
         self.assertEqual((logged.info.run_name, logged.data.params["local.batch-size"]), ("real", "32"))
@@ -226,6 +226,17 @@ class Parts(Case):
         drawn("ab" * 32)
         torch.manual_seed(torch.initial_seed())  # what a search of all 32-bit seeds would find
         self.assertNotEqual(torch.randn(1).item(), first[2])
+
+    def test_noise_on_the_data_is_drawn_once_in_a_job_and_other_data_is_read_again(self) -> None:
+        import torch
+
+        for draw in (random.random, np.random.random, lambda: torch.randn(1).item()):
+            data = _core._drawn_once(mock.Mock(side_effect=lambda job, draw=draw: draw()))
+            first, other, again = (data({"name": name}) for name in "aba")
+            self.assertEqual(first, again)
+            self.assertNotEqual(first, other)
+        data = _core._drawn_once(mock.Mock(side_effect=[1, 2]))
+        self.assertEqual([data({"name": "a"}), data({"name": "a"})], [1, 2])
 
     def test_a_state_parameter_with_a_default_keeps_it(self) -> None:
         class Released(Counter):

@@ -252,6 +252,11 @@ public final class SiteTrainers implements LocalTrainer {
   }
 
   @Override
+  public boolean drawsFreshNoise(JobSpec job) {
+    return trainer(job).drawsFreshNoise(job);
+  }
+
+  @Override
   public boolean solvesHeads() {
     return true;
   }

@@ -16,6 +16,8 @@ import io.tributary.common.store.DurableFiles;
 import io.tributary.common.wire.SiteCheck;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.HexFormat;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -49,6 +51,7 @@ public final class ProcessTrainer implements LocalTrainer {
   private static final Logger LOG = LoggerFactory.getLogger(ProcessTrainer.class);
   private static final long TICK_MILLIS = 20;
   private static final long MEMORY_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final int SECRET_BYTES = 32;
   private static final long LEAVE_MILLIS = 1_000;
   private static final String BUSY = "this site's trainer is at another task";
 
@@ -64,7 +67,7 @@ public final class ProcessTrainer implements LocalTrainer {
   private final ExchangeFile parameters;
   private final ExchangeFile update;
   private final ReentrantLock turn = new ReentrantLock();
-  private TaskSeeds seeds; // null: they follow from the job
+  private SecureRandom secrets; // null: the seeds follow from the job
   private Boolean publicSeed; // null unless a site has chosen it
 
   // Of whoever holds the turn.
@@ -127,7 +130,7 @@ public final class ProcessTrainer implements LocalTrainer {
    * Only before all tasks.
    */
   public ProcessTrainer deployed(boolean withPublicSeed) {
-    seeds = withPublicSeed ? null : new TaskSeeds(exchange.resolve("seed.key"));
+    secrets = withPublicSeed ? null : new SecureRandom();
     publicSeed = withPublicSeed ? true : null;
     if (withPublicSeed) {
       LOG.warn(
@@ -136,8 +139,22 @@ public final class ProcessTrainer implements LocalTrainer {
     return this;
   }
 
-  private String secret(JobSpec job, String task, float[]... vectors) throws IOException {
-    return seeds == null ? null : seeds.secret(job, task, vectors);
+  @Override
+  public boolean drawsFreshNoise(JobSpec job) {
+    return secrets != null;
+  }
+
+  /**
+   * Draws the secret of one computation. If two shared their noise, their difference would show
+   * exactly what has changed in the data.
+   */
+  private String freshSecret() {
+    if (secrets == null) {
+      return null;
+    }
+    byte[] secret = new byte[SECRET_BYTES];
+    secrets.nextBytes(secret);
+    return HexFormat.of().formatHex(secret);
   }
 
   /** {@inheritDoc} May wait for a task that was just cancelled, and for the process to start. */
@@ -200,15 +217,9 @@ public final class ProcessTrainer implements LocalTrainer {
           LocalPlan expected = prepared(task.job(), task.weights(), control);
           int count = task.job().modelConfig().layout().trainableCount();
           update.spoil(count);
-          String secret =
-              secret(
-                  task.job(),
-                  "train " + task.round() + " " + task.site() + " " + expected.exampleCount(),
-                  task.weights(),
-                  task.correction() == null ? new float[0] : task.correction());
           ChildMessage.Trained trained =
               ask(
-                  ParentMessage.train(task, correction(task), secret, publicSeed),
+                  ParentMessage.train(task, correction(task), freshSecret(), publicSeed),
                   "trained",
                   ChildMessage::trained,
                   limits.taskMillis(),
@@ -235,14 +246,9 @@ public final class ProcessTrainer implements LocalTrainer {
         control,
         () -> {
           LocalPlan expected = prepared(task.job(), task.weights(), control);
-          String secret =
-              secret(
-                  task.job(),
-                  "evaluate " + task.round() + " " + expected.evaluationExamples(),
-                  task.weights());
           ChildMessage.Evaluated evaluated =
               ask(
-                  ParentMessage.evaluate(task, secret, publicSeed),
+                  ParentMessage.evaluate(task, freshSecret(), publicSeed),
                   "evaluated",
                   ChildMessage::evaluated,
                   limits.taskMillis(),
@@ -384,10 +390,7 @@ public final class ProcessTrainer implements LocalTrainer {
           ChildMessage.Planned said =
               ask(
                   ParentMessage.plan(
-                      job,
-                      site,
-                      batches == null ? null : batches.plan(exchange),
-                      secret(job, "plan")),
+                      job, site, batches == null ? null : batches.plan(exchange), freshSecret()),
                   "planned",
                   ChildMessage::planned,
                   limits.startMillis(),

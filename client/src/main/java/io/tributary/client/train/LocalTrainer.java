@@ -57,6 +57,15 @@ public interface LocalTrainer extends AutoCloseable {
    */
   LocalEvaluation evaluate(EvaluationTask task, TaskControl control);
 
+  /**
+   * Whether it draws secret random numbers for this job, so that no two computations are alike. A
+   * deployed site then stores each update and validation loss, and answers a repeated task with
+   * them.
+   */
+  default boolean drawsFreshNoise(JobSpec job) {
+    return false;
+  }
+
   /** Whether it has {@link #headSums}. If not, a job with this site trains its head by default. */
   default boolean solvesHeads() {
     return false;

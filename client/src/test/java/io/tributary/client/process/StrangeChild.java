@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -63,15 +64,31 @@ final class StrangeChild {
                     ? "{\"planned\":{\"examples\":1,\"steps\":1,\"held-out\":1,\"opaque\":true}}"
                     : "{\"planned\":{\"examples\":10,\"steps\":5,\"held-out\":3}}");
       } else if (line.startsWith("{\"train\"")) {
-        train();
+        if (kind.equals("noisy")) {
+          trainWithNoise(noise(line));
+        } else {
+          train();
+        }
       } else if (line.startsWith("{\"evaluate\"")) {
-        say("{\"evaluated\":{\"loss-total\":4.5,\"examples\":3}}");
+        double loss = kind.equals("noisy") ? noise(line) : 4.5;
+        say("{\"evaluated\":{\"loss-total\":" + loss + ",\"examples\":3}}");
       } else if (line.startsWith("{\"cancel\"")) {
         say("{\"cancelled\":{}}");
       } else if (line.startsWith("{\"bye\"")) {
         return;
       }
     }
+  }
+
+  private static double noise(String task) {
+    return new Random(task.contains("secret") ? text(task, "secret").hashCode() : 0).nextDouble();
+  }
+
+  private void trainWithNoise(double noise) throws IOException {
+    ByteBuffer values =
+        ByteBuffer.allocate(updateCount * Float.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+    Files.write(update, values.putFloat((float) noise).array());
+    say("{\"trained\":{\"examples\":10,\"metrics\":{\"training-loss\":" + noise + "}}}");
   }
 
   private void train() throws IOException, InterruptedException {

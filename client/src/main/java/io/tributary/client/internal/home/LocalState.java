@@ -131,6 +131,13 @@ public final class LocalState {
     }
   }
 
+  /** The update that was taken back is sent again, so its state may count after all. */
+  public synchronized void reinstate(int round) throws IOException {
+    if (Files.exists(directory.resolve(round + LATE))) {
+      DurableFiles.publish(directory.resolve(round + LATE), directory.resolve(round + NEXT));
+    }
+  }
+
   /** The model of that round as this site uses it; empty if that is the common one. */
   public Optional<float[]> ownModel(int round, JobSpec job, float[] weights) throws IOException {
     return job.hasOwnModels()

@@ -38,6 +38,7 @@ import java.util.random.RandomGenerator;
  *   receipts/RUN/ROUND.receipt  what the coordinator has signed: see {@code ReceiptStore}
  *   log/RUN.tlog                the transparency log of each run: see {@code SiteLog}
  *   state/RUN/                  what a job keeps from round to round: see {@link LocalState}
+ *   results/RUN/                answers for repeated tasks: see {@code StoredResults}
  *   finished/RUN/               the model of a completed job: see {@code FinishedModels}
  *   trainers/PROGRAM/           parameters on their way to a trainer's process and back
  * </pre>
@@ -119,6 +120,11 @@ public record SiteHome(Path models, Path outbox, Path receipts, Path log) {
   /** Where the state of a job is kept. */
   public Path state(String run) {
     return models.resolveSibling("state").resolve(run);
+  }
+
+  /** Where the {@code StoredResults} of a run are kept. */
+  public Path results(String run) {
+    return models.resolveSibling("results").resolve(run);
   }
 
   /** Where the {@link SumTerms} of a masked run are kept. */

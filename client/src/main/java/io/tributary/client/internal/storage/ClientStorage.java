@@ -6,6 +6,7 @@ import io.tributary.client.internal.home.LocalState;
 import io.tributary.client.internal.home.ModelDownload;
 import io.tributary.client.internal.home.Outbox;
 import io.tributary.client.internal.home.RowSample;
+import io.tributary.client.internal.home.StoredResults;
 import io.tributary.client.internal.log.LogFollower;
 import io.tributary.client.internal.log.ReceiptStore;
 import io.tributary.client.internal.log.SiteLog;
@@ -81,6 +82,11 @@ public interface ClientStorage {
    * late has none yet.
    */
   default void takeBack(TaskId task) throws IOException {}
+
+  /** The answers to a run's repeated tasks; empty in a simulation, whose seeds are not secret. */
+  default Optional<StoredResults> results(String run) {
+    return Optional.empty();
+  }
 
   /** A job has ended without a model. */
   default void forget(String run) throws IOException {}

@@ -11,6 +11,7 @@ import io.tributary.client.internal.home.ModelDownload;
 import io.tributary.client.internal.home.Outbox;
 import io.tributary.client.internal.home.RowSample;
 import io.tributary.client.internal.home.SiteHome;
+import io.tributary.client.internal.home.StoredResults;
 import io.tributary.client.internal.home.SumTerms;
 import io.tributary.client.internal.log.LogFollower;
 import io.tributary.client.internal.log.NewestEvidence;
@@ -166,6 +167,11 @@ public final class HomeStorage implements ClientStorage {
     if (Files.exists(home.state(task.runId()))) {
       state(task.runId()).takeBack(task.round());
     }
+  }
+
+  @Override
+  public Optional<StoredResults> results(String run) {
+    return Optional.of(run).filter(TaskId::isRunId).map(home::results).map(StoredResults::new);
   }
 
   @Override

@@ -266,6 +266,7 @@ public final class ClientTasks {
     consent.logged(log);
     if (log.getEnded()) {
       freeBudget(log.getRunId());
+      training.deleteResults(log.getRunId());
     }
   }
 
@@ -1076,6 +1077,7 @@ public final class ClientTasks {
       LOG.warn("run={} its state is not deleted: {}", run, e.toString());
     }
     freeBudget(run);
+    training.deleteResults(run);
     if (waitingOffer != null && waitingOffer.getKey().getRunId().equals(run)) {
       waitingOffer = null;
     }

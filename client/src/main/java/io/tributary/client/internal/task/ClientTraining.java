@@ -7,6 +7,7 @@ import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.home.ModelDownload;
 import io.tributary.client.internal.home.RowSample;
 import io.tributary.client.internal.home.SpendFile;
+import io.tributary.client.internal.home.StoredResults;
 import io.tributary.client.internal.home.SumTerms;
 import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.internal.storage.ClientStorage;
@@ -15,6 +16,7 @@ import io.tributary.client.internal.terms.PrivateTerms;
 import io.tributary.client.internal.terms.ReadyUpdate;
 import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.TaskOrder;
+import io.tributary.client.internal.terms.TrainedUpdate;
 import io.tributary.client.internal.terms.UpdateTerms;
 import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.EvaluationTask;
@@ -136,8 +138,7 @@ public final class ClientTraining {
     if (ticket.isPresent()) {
       return ticket.get();
     }
-    LocalRound.Made made =
-        new LocalRound(order, site, weights, trainer, control).make(storage, order.id().runId());
+    TrainedUpdate made = storedOrTrained(order, weights, control);
     control.checkNotCancelled();
     crash.reached(CrashMoment.UPDATE_TRAINED);
     Map<String, Double> metrics = new LinkedHashMap<>(made.metrics());
@@ -150,6 +151,44 @@ public final class ClientTraining {
             order.oldMetrics() ? TaskJobs.oldMetrics(metrics) : metrics);
     crash.reached(CrashMoment.OUTBOX_WRITTEN);
     return ready;
+  }
+
+  private TrainedUpdate storedOrTrained(TaskOrder order, float[] weights, TaskControl control)
+      throws IOException {
+    String run = order.id().runId();
+    Optional<StoredResults> results = resultsOf(order);
+    Optional<TrainedUpdate> stored =
+        results.isEmpty() ? Optional.empty() : results.get().update(order);
+    if (stored.isPresent()) {
+      LOG.info("task={} is answered with the stored update", order.id());
+      if (order.terms().job().keepsStateAtSites()) {
+        storage.state(site, run).reinstate(order.stage().round());
+      }
+      return stored.get();
+    }
+    TrainedUpdate made = new LocalRound(order, site, weights, trainer, control).make(storage, run);
+    if (results.isPresent()) {
+      results.get().keepUpdate(order, made);
+    }
+    return made;
+  }
+
+  private Optional<StoredResults> resultsOf(TaskOrder order) {
+    return trainer.drawsFreshNoise(order.terms().job())
+        ? storage.results(order.id().runId())
+        : Optional.empty();
+  }
+
+  /** No task of this run will be repeated. */
+  void deleteResults(String run) {
+    Optional<StoredResults> results = storage.results(run);
+    try {
+      if (results.isPresent()) {
+        results.get().delete();
+      }
+    } catch (IOException e) {
+      LOG.warn("run={} its stored results are not deleted: {}", run, e.toString());
+    }
   }
 
   /** This site's values in an exchange, without the losses that its policy withholds. */
@@ -332,6 +371,13 @@ public final class ClientTraining {
     }
     EvaluationTask task = new EvaluationTask(job, order.id().round(), weights);
     keepScaling(order);
+    Optional<StoredResults> results = resultsOf(order);
+    return results.isEmpty()
+        ? evaluated(task, control)
+        : results.get().evaluation(order, digest(weights), () -> evaluated(task, control));
+  }
+
+  private LocalEvaluation evaluated(EvaluationTask task, TaskControl control) {
     LocalEvaluation evaluation = trainer.evaluate(task, control);
     if (!Double.isFinite(evaluation.lossTotal()) || evaluation.lossTotal() < 0) {
       throw new TaskRefusedException(
@@ -342,7 +388,7 @@ public final class ClientTraining {
     if (evaluation.exampleCount() < 1) {
       throw new TaskRefusedException("this site has no validation data to evaluate a model on");
     }
-    return PolicyChecks.lets(datasets.policyFor(job), MetricNames.SCORES)
+    return PolicyChecks.lets(datasets.policyFor(task.job()), MetricNames.SCORES)
         ? evaluation
         : new LocalEvaluation(
             evaluation.lossTotal(),

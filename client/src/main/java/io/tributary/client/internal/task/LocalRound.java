@@ -3,6 +3,7 @@ package io.tributary.client.internal.task;
 import io.tributary.client.internal.home.LocalState;
 import io.tributary.client.internal.storage.ClientStorage;
 import io.tributary.client.internal.terms.TaskOrder;
+import io.tributary.client.internal.terms.TrainedUpdate;
 import io.tributary.client.internal.terms.UpdateTerms;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.LocalUpdate;
@@ -34,15 +35,6 @@ import java.util.OptionalDouble;
 final class LocalRound implements Algorithm.Site {
   /** A pass at this rate moves nothing, so its mean loss is that of the round's model. */
   private static final double STANDING_RATE = 1e-30;
-
-  /**
-   * What may leave.
-   *
-   * @param values of the update, as they can be written
-   * @param note that follows them, if the algorithm has one
-   */
-  @SuppressWarnings("ArrayRecordComponent") // never compared
-  record Made(float[] values, OptionalDouble note, Map<String, Double> metrics, long examples) {}
 
   private final UpdateTerms terms;
   private final JobSpec job;
@@ -77,7 +69,7 @@ final class LocalRound implements Algorithm.Site {
   }
 
   /** Trains, and keeps the state that goes with the update. */
-  Made make(ClientStorage storage, String run) throws IOException {
+  TrainedUpdate make(ClientStorage storage, String run) throws IOException {
     Algorithm algorithm = job.algorithmUsed();
     boolean personal = job.model().personal() != null;
     LocalState state = job.keepsStateAtSites() ? storage.state(site, run) : null;
@@ -135,7 +127,7 @@ final class LocalRound implements Algorithm.Site {
       control.checkNotCancelled();
       state.keep(round, new LocalState.Vectors(own, leftOver), whole);
     }
-    return new Made(values, note, terms.declared(metrics), examples);
+    return new TrainedUpdate(values, note, terms.declared(metrics), examples);
   }
 
   @Override
