@@ -14,6 +14,7 @@ import io.tributary.client.train.internal.data.Split;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.DraftedSettings;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.simulation.run.RunListener;
 import io.tributary.simulation.run.RunOutcome;
@@ -244,10 +245,47 @@ class DatasetContractTest {
         "apart.yaml",
         site.formatted(own.getFileName(), kind.columns(), "privacy: {epsilon: 10, delta: 1.0e-5}"));
     here.write("together.yaml", site.formatted(own.getFileName(), kind.columns(), ""));
-    assertThat(here.run(0, "client data --config ~apart.yaml --job ~job.yaml"))
+    assertThat(here.run(3, "client data --config ~apart.yaml --job ~job.yaml"))
         .contains("3 of 60 persons are also in data, under another privacy budget");
     assertThat(here.run(0, "client data --config ~together.yaml --job ~job.yaml"))
         .doesNotContain("are also in");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"IMAGES", "IMAGES_FROM_SCRATCH"})
+  void copiesOfImagesUnderAnotherBudgetRuleAPrivateJobOut(DataKind kind) throws IOException {
+    kind.write(here, "own/all", 0, 20, 0);
+    kind.write(here, "other/all", 18, 24, 100);
+    kind.job(here, DataKind.PRIVATE);
+    here.write(
+        "site.yaml",
+        """
+        coordinator: {host: localhost, port: 1}
+        tls: {certificate: site.pem, key: site-key.pem, ca: ca.pem}
+        home: home
+        data: {path: own/all.csv, image: file, label: label}
+        datasets: {other: {path: other/all.csv, image: file, label: label, privacy: {epsilon: 10, delta: 1.0e-5}}}
+        """);
+    for (String command : List.of("data", "explain")) {
+      assertThat(here.run(3, "client " + command + " --config ~site.yaml --job ~job.yaml"))
+          .contains("2 of 20 images are also in datasets.other");
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "RUNNING_TEXT")
+  void theCaveatOfEpsilonNamesWhatADraftTakesFromTheData(DataKind kind) throws IOException {
+    kind.write(here);
+    JobSpec job = prepare(kind, kind.scenario(here, "iid"), DataKind.PRIVATE).job();
+    assertThat(DraftedSettings.caveat(DraftedSettings.of(job)).orElseThrow())
+        .contains(
+            switch (kind) {
+              case ROWS -> "fill values; the classes";
+              case ROWS_WITH_NUMBERS, TEXTS_WITH_NUMBERS, IMAGES_WITH_NUMBERS ->
+                  "mean and deviation";
+              case CONVERSATIONS -> "did: the context length";
+              default -> "did: the classes";
+            });
   }
 
   private static List<List<String>> labelsBySite(SimulationOptions options) {

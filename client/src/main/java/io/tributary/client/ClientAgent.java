@@ -215,19 +215,23 @@ public final class ClientAgent implements AutoCloseable {
                       https ->
                           PageCertificate.load(
                               https, config.tls().requirePostQuantum(), options.clock())),
-              new SitePage(
-                  config,
-                  core,
-                  core::look,
-                  site,
-                  certificate::end,
-                  audit,
-                  job -> new BorrowedTrainer(trainer).explain(config, job, options)));
+              page(config));
     } catch (IOException e) {
       throw failed(
           "home %s cannot be written (%s): check its disk".formatted(home.home(), OneLine.of(e)),
           e);
     }
+  }
+
+  SitePage page(SiteConfig config) {
+    return new SitePage(
+        config,
+        core,
+        core::look,
+        site,
+        certificate::end,
+        audit,
+        job -> new BorrowedTrainer(trainer).explain(config, job, options));
   }
 
   /** See {@link ClientCore#whenFinished}. */

@@ -19,7 +19,6 @@ import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.privacy.Budgets;
 import io.tributary.client.internal.task.DataFindings;
 import io.tributary.client.internal.task.TaskAdmission;
-import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.TrainingChoices;
 import io.tributary.client.train.DataForJob;
 import io.tributary.client.train.TaskRefusedException;
@@ -164,7 +163,7 @@ public record DataReport(
         job != null && (job.protectsRecords() || Budgets.of(site).covering(job) != null);
     if (governed) {
       problems.addAll(TaskAdmission.privateFindings(site, job, data));
-      problems.addAll(DataFindings.ofSharedPersons(SiteDatasets.of(config), job, data));
+      problems.addAll(DataFindings.ofOtherBudgets(config, job));
     }
     DataForJob forJob = job == null || governed ? null : forJob(site, job, data);
     DataProblems.ofEmpty(null, reading.emptyTexts()).ifPresent(problems::add);

@@ -8,6 +8,8 @@ import io.tributary.client.data.NumericTable;
 import io.tributary.client.data.SiteStatistics;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableColumns;
+import io.tributary.client.internal.datasets.DatasetOpening;
+import io.tributary.client.internal.privacy.BudgetOverlap;
 import io.tributary.client.internal.terms.DatasetNames;
 import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.TrainingChoices;
@@ -45,13 +47,16 @@ import io.tributary.training.jobs.JobOutline;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -60,10 +65,14 @@ import org.slf4j.LoggerFactory;
  * job names. Each data set has its own trainers, and all share one engine.
  */
 public final class SiteTrainers implements LocalTrainer {
+  private static final Logger LOG = LoggerFactory.getLogger(SiteTrainers.class);
   private static final String EXCHANGE = "trainers";
 
-  private final Map<String, OfDataset> datasets = new TreeMap<>();
+  private final Map<String, DatasetOpening<OfDataset>> datasets = new TreeMap<>();
   private PretrainedEngines pretrained;
+  private TorchTrainer torch; // without data; null unless the site computes with PyTorch
+  private TrainingEngine ownEngine; // null if other sites share it
+  private BudgetOverlap overlap; // null without a site's file
 
   /** The trainers of one data set. */
   private static final class OfDataset {
@@ -75,6 +84,22 @@ public final class SiteTrainers implements LocalTrainer {
     LocalTrainer texts;
     LocalTrainer statistics;
     DataSource source;
+    private TorchTrainer onTorch;
+
+    /** A data set may be opened before or after the site has chosen its engine. */
+    synchronized LocalTrainer textsOn(TorchTrainer torchOrNull) {
+      if (onTorch == null && torchOrNull != null) {
+        onTorch = torchOrNull.on((ModelTrainer) texts);
+      }
+      return onTorch == null ? texts : onTorch;
+    }
+
+    void close() {
+      byProgram.values().forEach(LocalTrainer::close);
+      if (texts != null) {
+        texts.close();
+      }
+    }
   }
 
   private SiteTrainers() {}
@@ -89,14 +114,15 @@ public final class SiteTrainers implements LocalTrainer {
     OfDataset only = new OfDataset();
     only.texts = textsOrNull;
     only.byProgram.putAll(byProgram);
-    datasets.put(DatasetNames.DEFAULT, only);
+    datasets.put(DatasetNames.DEFAULT, new DatasetOpening<>(DatasetNames.DEFAULT, () -> only));
+    datasets.get(DatasetNames.DEFAULT).openNow();
   }
 
   /**
    * Reads and checks all data and programs. Loads no numerical engine, and starts no process but
    * for a question to PyTorch where the file names that engine.
    *
-   * @throws UserErrorException if something cannot be used
+   * @throws UserErrorException if the engine cannot be used, or no data set
    */
   public static LocalTrainer open(SiteConfig config) {
     return open(
@@ -110,43 +136,71 @@ public final class SiteTrainers implements LocalTrainer {
 
   private static LocalTrainer open(SiteConfig config, TrainingEngine engine, boolean ownsEngine) {
     SiteTrainers all = new SiteTrainers();
-    LocalTrainer first = null; // with which the engine is chosen, and closed
-    for (String name : SiteDatasets.of(config).byName().keySet()) {
-      SiteConfig view = config.forDataset(name);
-      try {
-        OfDataset dataset = withPrograms(view, name);
-        all.datasets.put(name, dataset);
-        if (view.data() == null) {
-          continue;
-        }
-        ModelTrainer own =
-            ModelTrainer.watching(
-                    view.data(), config.tokenizerPath(), engine, ownsEngine && first == null)
-                .acceptingOneClass(view.policy().oneClass());
-        if (first == null) {
-          first =
-              TorchTrainer.choose(
-                  config.engine(), own, engine.threads(), config.homePath().resolve(EXCHANGE));
-          dataset.texts = first;
-        } else {
-          dataset.texts = first instanceof TorchTrainer torch ? torch.on(own) : own;
-        }
-      } catch (UserErrorException e) {
-        all.close();
-        throw name.equals(DatasetNames.DEFAULT)
-            ? e
-            : new UserErrorException(e.kind(), DatasetNames.keyOf(name) + ": " + e.getMessage(), e);
+    all.ownEngine = ownsEngine ? engine : null;
+    try {
+      all.openDatasets(config, engine);
+      if (SiteDatasets.of(config).byName().values().stream()
+              .anyMatch(entry -> entry.source() != null)
+          && TorchTrainer.choose(
+                  config.engine(),
+                  new ModelTrainer(engine),
+                  engine.threads(),
+                  config.homePath().resolve(EXCHANGE))
+              instanceof TorchTrainer chosen) {
+        all.torch = chosen;
       }
+    } catch (UserErrorException e) {
+      all.close();
+      throw e;
     }
+    all.overlap =
+        new BudgetOverlap(
+            config,
+            name -> ((ModelTrainer) all.datasets.get(name).get().texts).newestData(),
+            name -> all.datasets.get(name).ifOpen().isPresent());
     all.pretrained =
         new PretrainedEngines(
             config.engine(),
-            first,
+            all.torch,
             engine.threads(),
             config.training().precisionOrAuto(),
             config.training().backendOrDefault());
     engine.computeWith(all.pretrained);
     return all;
+  }
+
+  private void openDatasets(SiteConfig config, TrainingEngine engine) {
+    List<UserErrorException> faults = new ArrayList<>();
+    for (String name : SiteDatasets.of(config).byName().keySet()) {
+      SiteConfig view = config.forDataset(name);
+      datasets.put(name, new DatasetOpening<>(name, () -> openDataset(view, name, engine)));
+      try {
+        datasets.get(name).openNow();
+      } catch (UserErrorException e) {
+        faults.add(
+            name.equals(DatasetNames.DEFAULT)
+                ? e
+                : new UserErrorException(
+                    e.kind(), DatasetNames.keyOf(name) + ": " + e.getMessage(), e));
+      }
+    }
+    if (faults.size() == datasets.size()) {
+      throw faults.get(0);
+    }
+    faults.forEach(
+        fault ->
+            LOG.warn(
+                "jobs on one data set are declined until it can be used: {}", fault.getMessage()));
+  }
+
+  private static OfDataset openDataset(SiteConfig view, String name, TrainingEngine engine) {
+    OfDataset dataset = withPrograms(view, name);
+    if (view.data() != null) {
+      dataset.texts =
+          ModelTrainer.watching(view.data(), view.tokenizerPath(), engine, false)
+              .acceptingOneClass(view.policy().oneClass());
+    }
+    return dataset;
   }
 
   private static OfDataset withPrograms(SiteConfig config, String name) {
@@ -282,6 +336,11 @@ public final class SiteTrainers implements LocalTrainer {
       return; // it reads the table itself
     }
     OfDataset dataset = datasetOf(job);
+    if (overlap != null && job.protectsRecords()) {
+      overlap
+          .underOtherBudgets(job)
+          .forEach(name -> datasets.get(name).ifOpen().ifPresent(other -> other.texts.reload(job)));
+    }
     ExternalConfig external = job.model().external();
     if (external == null || !dataset.networks.containsKey(external.program())) {
       trainer(job).reload(job);
@@ -290,14 +349,22 @@ public final class SiteTrainers implements LocalTrainer {
     try {
       dataset.byProgram.put(external.program(), dataset.networks.get(external.program()).get());
     } catch (UserErrorException e) {
-      LoggerFactory.getLogger(SiteTrainers.class).warn("job={} {}", job.name(), e.getMessage());
+      LOG.warn("job={} {}", job.name(), e.getMessage());
       throw new TaskRefusedException("this site's table cannot be read now: its log says why", e);
     }
   }
 
   @Override
   public PrivateData records(JobSpec job) {
-    return trainer(job).records(job);
+    PrivateData records = trainer(job).records(job);
+    List<String> objections = overlap == null ? List.of() : overlap.objections(job);
+    if (!objections.isEmpty()) {
+      objections.forEach(why -> LOG.warn("job={} {}", job.name(), why));
+      throw new TaskRefusedException(
+          "this data set may share persons or images with one under another privacy budget: `tributary client data --job` at the site says what to do",
+          Outlook.UNSUITED.cause(null));
+    }
+    return records;
   }
 
   @Override
@@ -332,11 +399,11 @@ public final class SiteTrainers implements LocalTrainer {
   }
 
   private OfDataset datasetOf(JobSpec job) {
-    OfDataset dataset = datasets.get(SiteDatasets.nameIn(job));
+    DatasetOpening<OfDataset> dataset = datasets.get(SiteDatasets.nameIn(job));
     if (dataset == null) {
       throw new TaskRefusedException(DatasetNames.lackOf(SiteDatasets.nameIn(job)));
     }
-    return dataset;
+    return dataset.get();
   }
 
   private LocalTrainer trainer(JobSpec job) {
@@ -364,7 +431,7 @@ public final class SiteTrainers implements LocalTrainer {
       if (pretrained != null) {
         pretrained.requireAble(job.modelConfig());
       }
-      return dataset.texts;
+      return dataset.textsOn(torch);
     }
     LocalTrainer trainer = dataset.byProgram.get(external.program());
     if (trainer == null) {
@@ -381,11 +448,15 @@ public final class SiteTrainers implements LocalTrainer {
 
   @Override
   public void close() {
-    for (OfDataset dataset : datasets.values()) {
-      dataset.byProgram.values().forEach(LocalTrainer::close);
-      if (dataset.texts != null) {
-        dataset.texts.close();
-      }
+    for (DatasetOpening<OfDataset> dataset : datasets.values()) {
+      dataset.cancel();
+      dataset.ifOpen().ifPresent(OfDataset::close);
+    }
+    if (torch != null) {
+      torch.close();
+    }
+    if (ownEngine != null) {
+      ownEngine.close();
     }
     if (pretrained != null) {
       pretrained.close();
@@ -420,7 +491,7 @@ public final class SiteTrainers implements LocalTrainer {
       try {
         return statistics.answer(job, leaves, alive);
       } catch (UserErrorException e) {
-        LoggerFactory.getLogger(SiteTrainers.class).warn("job={} {}", job.name(), e.getMessage());
+        LOG.warn("job={} {}", job.name(), e.getMessage());
         throw new TaskRefusedException(
             e.kind() == UserErrorException.Kind.REFUSED
                 ? e.getMessage()

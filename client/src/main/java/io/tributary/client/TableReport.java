@@ -12,7 +12,6 @@ import io.tributary.client.internal.analysis.AnalysisHistory;
 import io.tributary.client.internal.privacy.Budgets;
 import io.tributary.client.internal.task.DataFindings;
 import io.tributary.client.internal.task.TaskAdmission;
-import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.internal.data.Dataset;
 import io.tributary.client.train.internal.data.Dataset.Review;
@@ -154,7 +153,7 @@ public record TableReport(
       review = new Review(List.of(), read.proposals(), null, null);
     } else if (job != null && (job.protectsRecords() || Budgets.of(site).covering(job) != null)) {
       problems.addAll(TaskAdmission.privateFindings(site, job, data));
-      problems.addAll(DataFindings.ofSharedPersons(SiteDatasets.of(config), job, data));
+      problems.addAll(DataFindings.ofOtherBudgets(config, job));
       review = Datasets.toReview(job, data, oneClass).map(Dataset::privateReview).orElse(review);
       problems.addAll(review.problems());
     } else if (job != null) {

@@ -8,6 +8,7 @@ import io.tributary.client.internal.analysis.SiteAnalysis;
 import io.tributary.client.internal.consent.HeadSumsReview;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.consent.TrustedSites;
+import io.tributary.client.internal.privacy.BudgetOverlap;
 import io.tributary.client.internal.privacy.Budgets;
 import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.internal.task.TaskAdmission;
@@ -295,6 +296,10 @@ public record UpdateExplanation(
   public static UpdateExplanation of(SiteConfig config, JobSpec job, AgentOptions options) {
     try (LocalTrainer trainer =
         options.trainers().open(SiteDatasets.only(config, SiteDatasets.nameIn(job)))) {
+      List<String> overlaps = BudgetOverlap.inFiles(config, job);
+      if (!overlaps.isEmpty()) {
+        throw new TaskRefusedException(String.join("; ", overlaps));
+      }
       return of(config, trainer, job, options.limits(), options.clock());
     } catch (TaskRefusedException e) {
       throw new UserErrorException(

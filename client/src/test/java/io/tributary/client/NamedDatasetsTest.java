@@ -7,9 +7,11 @@ import io.tributary.client.data.DataSource;
 import io.tributary.client.data.internal.tables.ListedColumns;
 import io.tributary.client.internal.home.RowSample;
 import io.tributary.client.internal.home.SumTerms;
+import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.page.Sheet;
 import io.tributary.common.wire.v1.Envelope.MessageCase;
 import io.tributary.common.wire.v1.UploadOffer;
 import java.io.IOException;
@@ -19,6 +21,8 @@ import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Map;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -160,6 +164,87 @@ final class NamedDatasetsTest extends AskedSite {
         .containsExactly("a.0123abcd");
     assertThat(PrivacyAccount.read(read(moved.formatted("large.csv"))).statement("own").runs())
         .hasSize(2);
+  }
+
+  private static final String TWO_BUDGETS =
+      "datasets: {labs: {path: labs.csv, person: who}, visits: {path: visits.csv, person: who, privacy: {epsilon: 9, delta: 1.0e-5}}}";
+
+  private void patients(String file, int from, int to) throws IOException {
+    Files.move(
+        Files.writeString(
+            directory.resolve("new.csv"),
+            IntStream.range(from, to)
+                .mapToObj(n -> "p" + n + "," + n % 9 + (n % 2 == 0 ? ",a\n" : ",b\n"))
+                .collect(Collectors.joining("", "who,x,kind\n", ""))),
+        directory.resolve(file),
+        StandardCopyOption.ATOMIC_MOVE);
+  }
+
+  @Test
+  @Tag("slow")
+  void onePatientUnderTwoBudgetsStopsPrivateJobsOnBothAlsoInTheMiddleOfARun() throws Exception {
+    patients("labs.csv", 0, 100);
+    patients("visits.csv", 100, 400);
+    start(TWO_BUDGETS);
+    JobSpec running = privateJob("a", "dataset: labs");
+    train(running, 1);
+    patients("visits.csv", 99, 400);
+    assertThat(ask(privateJob("b", "dataset: visits")))
+        .contains("REFUSES", "another privacy budget")
+        .doesNotContain("labs", "1 of");
+    peer.offer(task(running, 2), running, model(running));
+    assertThat(peer.expectRefused()).contains("another privacy budget");
+    assertThat(ask(job("c", "dataset: labs"))).isEqualTo("AGREES");
+    patients("visits.csv", 100, 400);
+    assertThat(answer()).isEqualTo("AGREES");
+  }
+
+  @Test
+  @Tag("slow")
+  void aMissingDatasetStopsPrivateJobsOfOthersOnlyIfItsBudgetWasUsed() throws Exception {
+    patients("visits.csv", 100, 400);
+    start(TWO_BUDGETS);
+    train(privateJob("a", "dataset: visits"), 1);
+    Files.move(directory.resolve("visits.csv"), directory.resolve("labs.csv"));
+    try (LocalTrainer restarted = SiteTrainers.open(config)) {
+      assertThatThrownBy(() -> restarted.records(privateJob("b", "dataset: labs")))
+          .hasMessageContaining("another privacy budget");
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void thePageShowsTheMostThatAnyDatasetHasSpent() throws Exception {
+    start(
+        "data: small.csv\ndatasets: {own: {path: large.csv, privacy: {epsilon: 9, delta: 1.0e-5}}}");
+    train(privateJob("a", "dataset: own"), 1);
+    double spent = PrivacyAccount.read(config).statement("own").spent();
+    assertThat(spent).isGreaterThan(1);
+    assertThat(agent.page(config).sheet(null).toString())
+        .contains(
+            "epsilon " + Sheet.number(spent) + " (delta 1e-05), the most of any data set",
+            "for datasets.own");
+  }
+
+  @Test
+  @Tag("slow")
+  void aFileThatIsMissingAtTheStartStopsOnlyItsOwnJobsUntilItIsBack() throws Exception {
+    start(
+        "data: gone.csv\ndatasets: {small: small.csv, notes: {path: none, text: t, policy: {list-names: true}}, own: {trainers: [{program: none.py, kind: process, command: [run]}]}}");
+    train(job("a", "dataset: small"), 1);
+    assertThat(catalogue().getDatasetsList()).hasSize(1);
+    assertThat(ask(tableOne("own", "x"))).contains("REFUSES", "is gone");
+    JobSpec waiting = job("b", "");
+    assertThat(ask(waiting)).contains("REFUSES", "is gone").doesNotContain("gone.csv");
+    Files.move(directory.resolve("large.csv"), directory.resolve("gone.csv"));
+    assertThat(answer()).isEqualTo("AGREES");
+    assertThat(train(waiting, 1).getWeight()).isGreaterThan(200);
+  }
+
+  @Test
+  void aSiteWithoutAnyUsableDatasetDoesNotStart() {
+    assertThatThrownBy(() -> SiteTrainers.open(read("datasets: {a: a.csv, b: b.csv}")))
+        .hasMessageContainingAll("datasets.a", "does not exist");
   }
 
   @Test

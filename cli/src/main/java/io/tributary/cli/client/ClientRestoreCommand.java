@@ -4,6 +4,7 @@ import io.tributary.cli.options.SiteQuestion;
 import io.tributary.client.PrivacyAccount;
 import io.tributary.client.SiteConfig;
 import io.tributary.client.SiteRestore;
+import io.tributary.client.internal.privacy.SpendAccount;
 import java.time.Clock;
 import java.util.List;
 import java.util.Locale;
@@ -25,7 +26,8 @@ final class ClientRestoreCommand extends SiteQuestion {
   public Integer call() {
     SiteConfig site = site();
     List<String> charged = SiteRestore.accept(site, Clock.systemUTC());
-    PrivacyAccount.Statement now = PrivacyAccount.read(site).statement();
+    SpendAccount account = SpendAccount.read(site);
+    PrivacyAccount.Statement now = account.statement(account.mostSpentDataset());
     return output.print(
         new Accepted(charged, now.spent(), now.budget()),
         out ->

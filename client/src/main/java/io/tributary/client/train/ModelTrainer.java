@@ -205,6 +205,12 @@ public final class ModelTrainer implements LocalTrainer {
     return Datasets.atSite(job, site, oneClass).privateData(engine);
   }
 
+  /** The newest data that could be read; a task at hand keeps its own. */
+  public synchronized SiteData newestData() {
+    lookForChanges();
+    return (candidate == null ? data : candidate).get(0);
+  }
+
   /**
    * Gives what the job's frozen encoder makes of each text, with its class: see {@link
    * TrainingEngine#encode}.

@@ -131,7 +131,10 @@ public final class SitePage implements PageServer.Subject {
 
   private Sheet sheet(ClientStatus status, ClientTasks tasks, HomeStorage storage)
       throws IOException {
-    PrivacyAccount.Statement budget = storage.account(site).statement();
+    String mostSpent = storage.account(site).mostSpentDataset();
+    PrivacyAccount.Statement budget = storage.account(site).statement(mostSpent);
+    boolean oneBudget =
+        datasets.byName().values().stream().allMatch(entry -> entry.ownBudget() == null);
     String doing =
         switch (status.doing()) {
           case CONNECTING -> "Not connected: it keeps trying";
@@ -196,14 +199,15 @@ public final class SitePage implements PageServer.Subject {
                     certificateEnd.get(),
                     "privacy budget",
                     (budget.budget() == null
-                        ? "none: jobs without noise are taken too"
-                        : "epsilon " + Sheet.number(budget.budget())),
+                            ? "none: jobs without noise are taken too"
+                            : "epsilon " + Sheet.number(budget.budget()))
+                        + (oneBudget ? "" : ", for " + DatasetNames.keyOf(mostSpent)),
                     "spent by private jobs",
                     "epsilon "
                         + Sheet.number(budget.spent())
                         + " (delta "
                         + PrivacyAccount.shown(budget.delta())
-                        + ")")),
+                        + (oneBudget ? ")" : "), the most of any data set"))),
             asksSteward()
                 ? reviews.table()
                 : new Sheet.Prose(
@@ -278,7 +282,7 @@ public final class SitePage implements PageServer.Subject {
                       entry.policy().approval().toString(),
                       datasets.listed().containsKey(name) ? "yes" : "no",
                       budget.budget() == null
-                          ? "none"
+                          ? "none; epsilon " + Sheet.number(budget.spent()) + " spent"
                           : "%s: epsilon %s of %s spent"
                               .formatted(
                                   entry.ownBudget() == null ? "the site's" : "its own",
@@ -371,8 +375,8 @@ public final class SitePage implements PageServer.Subject {
   public void measure(Metrics into, boolean siteNames) {
     String[] labels = siteNames ? new String[] {"site", site.value()} : new String[0];
     ClientStatus status = PageServer.soon(core.status());
-    PrivacyAccount.Statement budget =
-        PageServer.soon(agent.look((tasks, storage) -> storage.account(site))).statement();
+    SpendAccount account = PageServer.soon(agent.look((tasks, storage) -> storage.account(site)));
+    PrivacyAccount.Statement budget = account.statement(account.mostSpentDataset());
     into.gauge("client.connections", "1 while it is connected", isReady() ? 1 : 0, labels);
     into.gauge(
         "client.task.progress.ratio",

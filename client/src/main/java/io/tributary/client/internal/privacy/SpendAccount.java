@@ -35,6 +35,8 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -685,7 +687,14 @@ public final class SpendAccount {
     return statement(DatasetNames.DEFAULT);
   }
 
-  /** The same of the budget that covers a data set. */
+  /** The data set that has spent the most; of equals, the first by name. */
+  public synchronized String mostSpentDataset() {
+    return Collections.max(
+        budgets.datasets().byName().keySet(),
+        Comparator.comparingDouble(name -> statement(name).spent()));
+  }
+
+  /** What is spent of the budget that covers a data set. */
   public synchronized Statement statement(String dataset) {
     SiteBudget budget = budgets.covering(dataset);
     Map<String, Run> charged = chargedTo(dataset);

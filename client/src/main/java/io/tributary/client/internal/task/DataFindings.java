@@ -1,30 +1,22 @@
 package io.tributary.client.internal.task;
 
-import static java.util.Objects.requireNonNull;
-
+import io.tributary.client.SiteConfig;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.DataProblem.Severity;
-import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Records;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.internal.files.DataProblems;
-import io.tributary.client.internal.terms.DatasetNames;
-import io.tributary.client.internal.terms.SiteDatasets;
+import io.tributary.client.internal.privacy.BudgetOverlap;
 import io.tributary.client.train.DataForJob;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.PrivateData;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.internal.data.Dataset;
 import io.tributary.client.train.internal.data.Datasets;
-import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
-import java.util.stream.Collectors;
 
 /**
  * What a site's owner should know of its data under a job. {@code client data} and {@code simulate}
@@ -78,38 +70,11 @@ public final class DataFindings {
     return findings;
   }
 
-  /** Warns of each data set under another privacy budget that has persons of the job's data. */
-  public static List<DataProblem> ofSharedPersons(
-      SiteDatasets datasets, JobSpec job, SiteData data) {
-    Map<String, SiteDatasets.Entry> others = new TreeMap<>(datasets.byName());
-    SiteDatasets.Entry own = requireNonNull(others.remove(SiteDatasets.nameIn(job)));
-    others.values().removeIf(other -> own.ownBudget() == null && other.ownBudget() == null);
-    Set<Long> persons =
-        others.isEmpty() ? Set.of() : data.persons().boxed().collect(Collectors.toSet());
-    List<DataProblem> problems = new ArrayList<>();
-    others.forEach(
-        (name, other) -> {
-          DataSource source = other.source();
-          if (persons.isEmpty() || source == null || source.person() == null) {
-            return;
-          }
-          try {
-            long shared =
-                SiteData.read(source, null).persons().filter(persons::contains).distinct().count();
-            if (shared > 0) {
-              problems.add(
-                  DataProblems.warning(
-                      "%d of %d persons are also in %s, under another privacy budget, so they would give away the sum of both: state one budget for the whole site"
-                          .formatted(shared, persons.size(), DatasetNames.keyOf(name))));
-            }
-          } catch (UserErrorException e) {
-            problems.add(
-                DataProblems.warning(
-                    "the persons of %s cannot be compared with these: %s"
-                        .formatted(DatasetNames.keyOf(name), e.getMessage())));
-          }
-        });
-    return problems;
+  /** Lists the data sets under other privacy budgets for which a private job is refused. */
+  public static List<DataProblem> ofOtherBudgets(SiteConfig site, JobSpec job) {
+    return BudgetOverlap.inFiles(site, job).stream()
+        .map(why -> new DataProblem(Severity.REFUSED, null, null, why))
+        .toList();
   }
 
   /** Lists why a job on texts could not be planned. */
