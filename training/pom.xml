@@ -56,6 +56,13 @@
       <artifactId>opencl</artifactId>
       <version>${opencl.version}</version>
     </dependency>
+    <!-- The binding of cuBLAS. Only a CUDA build calls it, and there ND4J brings it along. -->
+    <dependency>
+      <groupId>org.bytedeco</groupId>
+      <artifactId>cuda</artifactId>
+      <version>${cuda.version}</version>
+      <scope>provided</scope>
+    </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>

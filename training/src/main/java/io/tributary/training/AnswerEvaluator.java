@@ -5,6 +5,7 @@ import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.TokenBatch;
+import io.tributary.training.finetune.FineTuningEngine;
 import io.tributary.training.torch.TorchEngine;
 import java.util.function.BiConsumer;
 import java.util.function.ObjIntConsumer;
@@ -42,6 +43,17 @@ final class AnswerEvaluator {
       loss += score.loss();
       right += score.right();
       targets += batch.targetCount();
+    } else if (model instanceof FineTuningEngine tuned
+        && tuned.scoresOnDevice()
+        && head.languageModel()) {
+      tuned.score(
+          parameters,
+          batch,
+          (slot, ownLoss, isRight) -> {
+            loss += ownLoss;
+            right += isRight ? 1 : 0;
+            targets++;
+          });
     } else {
       add((same, each) -> model.logitsAtTargets(parameters, same, each), batch);
     }

@@ -6,6 +6,7 @@ import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.backend.BackendKind;
 import io.tributary.training.backend.cpu.Processor;
+import io.tributary.training.backend.nd4j.Nd4jBackend;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.Precision;
 import io.tributary.training.finetune.FineTuningEngine;
@@ -41,11 +42,14 @@ public final class ModelEngines {
     return LocalTorch.computes(config) ? "pytorch" : BackendKind.ofProcess().toString();
   }
 
-  /** How a back end computes here, in a few words. */
+  /** How a back end computes here, in a few words. This starts a GPU, or throws. */
   public static String describe(BackendKind backend, Precision precision) {
     return switch (backend) {
       case CPU -> Processor.describe(precision);
-      case ND4J -> (backend.onGpu() ? "on the GPU" : "on the CPU") + ", float32";
+      case ND4J ->
+          backend.onGpu()
+              ? "on the GPU, " + Nd4jBackend.describe(precision)
+              : "on the CPU, float32";
     };
   }
 

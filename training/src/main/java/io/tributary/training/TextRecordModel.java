@@ -6,6 +6,7 @@ import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.VisionRules;
 import io.tributary.common.privacy.NoisySum;
 import io.tributary.common.tensor.Layout;
+import io.tributary.training.backend.GpuFullException;
 import io.tributary.training.engine.BatchImage;
 import io.tributary.training.engine.ClassWeights;
 import io.tributary.training.engine.LanguageModelEngine;
@@ -164,6 +165,9 @@ final class TextRecordModel implements RecordModel {
         float[] unusedLogits = model.logits(parameters, longest);
       }
     } catch (RuntimeException | OutOfMemoryError e) {
+      if (e.getCause() instanceof GpuFullException) {
+        throw e; // it gives the numbers and a remedy
+      }
       LOG.warn("the trial with an invented text fails: {}", OneLine.of(e));
       throw UserErrorException.failed(
           (VisionRules.of(config).isPresent()

@@ -7,6 +7,7 @@ import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.LogitLoss;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.RecordExamples;
+import io.tributary.training.finetune.FineTuningEngine;
 import io.tributary.training.scoring.ScoredExample;
 import io.tributary.training.torch.TorchEngine;
 import java.util.ArrayList;
@@ -71,6 +72,10 @@ public final class TextScorer {
       return torch.rightTokens(parameters, example);
     }
     BitSet right = new BitSet();
+    if (model instanceof FineTuningEngine tuned && tuned.scoresOnDevice()) {
+      tuned.score(parameters, example, (slot, loss, isRight) -> right.set(slot, isRight));
+      return right;
+    }
     model.logitsAtTargets(
         parameters,
         example,

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The tensor operations of one engine, for one model and one thread. They are coarse, so that the
  * CPU can fuse its loops and a GPU gets few calls. Each writes into tensors that its caller gives
- * it, and all arithmetic is float32.
+ * it, and all sums are float32.
  */
 public interface Backend extends AutoCloseable {
   BackendKind kind();
@@ -113,6 +113,9 @@ public interface Backend extends AutoCloseable {
   default Optional<RecordPacking> recordPacking() {
     return Optional.empty();
   }
+
+  /** Gives the scratch tensors back to a GPU that is full. The parameters stay. */
+  default void freeScratch() {}
 
   /** Frees the scratch tensors and the parameters. */
   @Override

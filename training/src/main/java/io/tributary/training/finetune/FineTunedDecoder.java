@@ -11,6 +11,7 @@ import io.tributary.training.backend.nd4j.Nd4jBackend;
 import io.tributary.training.engine.ContextWindows;
 import io.tributary.training.engine.DecodedModel;
 import io.tributary.training.engine.DecodingEngine;
+import io.tributary.training.engine.Precision;
 import io.tributary.training.pretrained.Checkpoint;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -59,12 +60,14 @@ public final class FineTunedDecoder implements DecodingEngine {
     Backend backend =
         switch (kind) {
           case CPU -> CpuBackend.forGeneration(config);
-          case ND4J -> new Nd4jBackend(config, /* trains= */ false);
+          case ND4J ->
+              GpuMemory.explained(
+                  config, () -> new Nd4jBackend(config, /* trains= */ false, Precision.AUTO));
         };
     this.past = Stream.generate(() -> new KeyValueCache(config, backend)).limit(sequences).toList();
     this.spare =
         Stream.generate(() -> new KeyValueCache(config, backend)).limit(sequences).toList();
-    this.space = new Workspace(config, backend);
+    this.space = GpuMemory.explained(config, () -> new Workspace(config, backend));
     this.backbone = new Backbone(space);
     this.head = new Head(space);
     space.load(parameters, KeptActivations.NONE);
@@ -117,10 +120,14 @@ public final class FineTunedDecoder implements DecodingEngine {
 
   private float[] advance() {
     space.requireOpen();
-    for (List<Sequence> next = pending(); !next.isEmpty(); next = pending()) {
-      advance(next);
-    }
-    return logits;
+    return GpuMemory.explained(
+        config,
+        () -> {
+          for (List<Sequence> next = pending(); !next.isEmpty(); next = pending()) {
+            advance(next);
+          }
+          return logits;
+        });
   }
 
   private void advance(List<Sequence> sequences) {

@@ -4,6 +4,8 @@ import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
 import io.tributary.training.backend.Backend;
 import io.tributary.training.backend.BackendKind;
+import io.tributary.training.backend.GpuFullException;
+import io.tributary.training.backend.TargetScores;
 import io.tributary.training.backend.Tensor;
 import io.tributary.training.backend.cpu.CpuBackend;
 import io.tributary.training.backend.nd4j.Nd4jBackend;
@@ -15,29 +17,38 @@ import io.tributary.training.pretrained.internal.formats.StoredTypes;
 import java.nio.FloatBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.ObjIntConsumer;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Loss, gradient and logits of a model with a frozen base, for batches of any size. Padding is left
  * out, and the rest is split into micro-batches whose gradients add up.
  */
 public final class FineTuningEngine implements HeadEncoder {
+  private static final Logger LOG = LoggerFactory.getLogger(FineTuningEngine.class);
+
   private final Workspace space;
-  private final KeptActivations kept;
   private final Backbone backbone;
   private final HeadInputs inputs;
   private final Head head;
+  private KeptActivations kept;
 
   /** Opens an engine on this process's back end, and loads the base unless another one has. */
   public FineTuningEngine(TransformerConfig config) {
     this(config, BackendKind.ofProcess(), Precision.FLOAT32);
   }
 
-  /** The same with a choice of back end, and of the precision of the CPU's. */
+  /** The same with a choice of back end, and of precision. */
   public FineTuningEngine(TransformerConfig config, BackendKind kind, Precision precision) {
-    this(config, open(config, kind, precision), keptActivations(config, kind));
+    this(config, open(config, kind, precision), KeptActivations.ALL);
+    this.kept = GpuMemory.plan(config, kind);
   }
 
   /**
@@ -46,30 +57,26 @@ public final class FineTuningEngine implements HeadEncoder {
    * @param kept by a step that trains the blocks
    */
   public FineTuningEngine(TransformerConfig config, Backend backend, KeptActivations kept) {
-    this.space = new Workspace(config, backend);
+    this.space = GpuMemory.explained(config, () -> new Workspace(config, backend));
     this.kept = config.tuning().kind() == TuningRules.Kind.HEAD_ONLY ? KeptActivations.NONE : kept;
-    this.backbone = new Backbone(space);
-    this.inputs = new HeadInputs(space, backbone);
+    try {
+      this.backbone = GpuMemory.explained(config, () -> new Backbone(space));
+      this.inputs = GpuMemory.explained(config, () -> new HeadInputs(space, backbone));
+    } catch (RuntimeException e) {
+      space.close();
+      throw e;
+    }
     this.head = new Head(space);
   }
 
   private static Backend open(TransformerConfig config, BackendKind kind, Precision precision) {
-    MemoryNeed.toAnswer(config, StoredTypes.of(config), MemoryNeed.Engine.of(kind))
-        .onGpuOf(gpuBytes(kind))
-        .require(1);
+    MemoryNeed.toAnswer(config, StoredTypes.of(config), MemoryNeed.Engine.of(kind)).require(1);
+
     return switch (kind) {
       case CPU -> CpuBackend.forTraining(config, precision);
-      case ND4J -> new Nd4jBackend(config, /* trains= */ true);
+      case ND4J ->
+          GpuMemory.explained(config, () -> new Nd4jBackend(config, /* trains= */ true, precision));
     };
-  }
-
-  private static KeptActivations keptActivations(TransformerConfig config, BackendKind kind) {
-    return MemoryNeed.keptActivations(
-        config, StoredTypes.of(config), MemoryNeed.Engine.of(kind), gpuBytes(kind));
-  }
-
-  private static long gpuBytes(BackendKind kind) {
-    return kind.onGpu() ? Nd4jBackend.gpuBytes() : Long.MAX_VALUE;
   }
 
   /** Whether a step computes activations again, because they would not all fit. */
@@ -79,6 +86,33 @@ public final class FineTuningEngine implements HeadEncoder {
 
   @Override
   public double lossAndGradient(float[] parameters, TokenBatch batch, float[] gradient) {
+    return withRoom(() -> step(parameters, batch, gradient));
+  }
+
+  /** If the GPU is full, frees all activations and tries once more, with gradient checkpointing. */
+  private <T> T withRoom(Supplier<T> work) {
+    return GpuMemory.explained(
+        space.config,
+        () -> {
+          for (boolean retried = false; ; retried = true) {
+            try {
+              return work.get();
+            } catch (GpuFullException e) {
+              space.backend.freeScratch();
+              if (retried) {
+                throw e;
+              }
+              if (kept == KeptActivations.ALL) {
+                kept = KeptActivations.BLOCK_INPUTS;
+                LOG.info(
+                    "the GPU is full, so each step computes its activations again (gradient checkpointing)");
+              }
+            }
+          }
+        });
+  }
+
+  private double step(float[] parameters, TokenBatch batch, float[] gradient) {
     space.load(parameters, kept);
     space.parameters.startGradient(gradient);
     int targets = Math.max(1, batch.targetCount());
@@ -133,43 +167,98 @@ public final class FineTuningEngine implements HeadEncoder {
     answer(parameters, batch, true, each);
   }
 
+  /** Whether {@link #score} is available, which spares the download of a vocabulary's logits. */
+  public boolean scoresOnDevice() {
+    return space.backend instanceof Nd4jBackend;
+  }
+
+  /** Scores each slot that has a target, and gives the slot in place of a row. */
+  public void score(float[] parameters, TokenBatch batch, TargetScores each) {
+    inSlices(
+        parameters,
+        batch,
+        true,
+        (logits, slots) ->
+            ((Nd4jBackend) space.backend)
+                .score(
+                    logits,
+                    IntStream.of(slots).map(batch::target).toArray(),
+                    (row, loss, right) -> each.accept(slots[row], loss, right)));
+  }
+
   private void answer(
       float[] parameters, TokenBatch batch, boolean onlyTargets, ObjIntConsumer<float[]> each) {
-    space.load(parameters, KeptActivations.NONE);
+
+    inSlices(
+        parameters,
+        batch,
+        onlyTargets,
+        (logits, slots) ->
+            space.backend.read(logits, (values, row) -> each.accept(values, slots[row])));
+  }
+
+  /**
+   * Gives some rows of logits at a time, with their slots. A second try leaves out those that are
+   * done.
+   */
+  private void inSlices(
+      float[] parameters, TokenBatch batch, boolean onlyTargets, BiConsumer<Tensor, int[]> each) {
+    BitSet done = new BitSet();
     int step = space.sizes.logitRows();
-    for (MicroBatch micro : MicroBatch.of(space.sizes, batch, onlyTargets)) {
-      int[] slots = micro.slots();
-      Tensor vectors = inputs.forward(micro);
-      for (int first = 0; first < slots.length; first += step) {
-        int[] own = Arrays.copyOfRange(slots, first, Math.min(slots.length, first + step));
-        space.backend.read(
-            head.forward(vectors.rows(first, own.length)),
-            (logits, row) -> each.accept(logits, own[row]));
-      }
-    }
-    space.parameters.release();
+    forward(
+        parameters,
+        () -> {
+          for (MicroBatch micro : MicroBatch.of(space.sizes, batch, onlyTargets)) {
+            int[] slots = micro.slots();
+            Tensor vectors = inputs.forward(micro);
+            for (int first = 0; first < slots.length; first += step) {
+              int[] own = Arrays.copyOfRange(slots, first, Math.min(slots.length, first + step));
+              if (!done.get(own[0])) {
+                each.accept(head.forward(vectors.rows(first, own.length)), own);
+                done.set(own[0]);
+              }
+            }
+          }
+        });
+  }
+
+  /** Runs passes that keep no activations. After a full GPU, they run again from their start. */
+  private void forward(float[] parameters, Runnable passes) {
+    Void unused =
+        withRoom(
+            () -> {
+              space.load(parameters, KeptActivations.NONE);
+              passes.run();
+              space.parameters.release();
+              return null;
+            });
   }
 
   @Override
   public void encode(float[] parameters, TokenBatch one, float[] into) {
-    space.load(parameters, KeptActivations.NONE);
-    Tensor vector = inputs.forward(MicroBatch.of(space.sizes, one, false).get(0));
-    FloatBuffer both = FloatBuffer.wrap(into);
-    space.backend.read(vector, (values, row) -> both.put(values));
-    space.backend.read(head.forward(vector), (logits, row) -> both.put(logits));
-    space.parameters.release();
+    forward(
+        parameters,
+        () -> {
+          Tensor vector = inputs.forward(MicroBatch.of(space.sizes, one, false).get(0));
+          FloatBuffer both = FloatBuffer.wrap(into);
+          space.backend.read(vector, (values, row) -> both.put(values));
+          space.backend.read(head.forward(vector), (logits, row) -> both.put(logits));
+        });
   }
 
   @Override
   public List<float[]> vectors(float[] parameters, TokenBatch batch, int width) {
-    space.load(parameters, KeptActivations.NONE);
     List<float[]> all = new ArrayList<>();
-    for (MicroBatch micro : MicroBatch.of(space.sizes, batch, true)) {
-      space.backend.read(
-          head.lastInput(inputs.forward(micro)),
-          (values, row) -> all.add(Arrays.copyOf(values, width)));
-    }
-    space.parameters.release();
+    forward(
+        parameters,
+        () -> {
+          all.clear();
+          for (MicroBatch micro : MicroBatch.of(space.sizes, batch, true)) {
+            space.backend.read(
+                head.lastInput(inputs.forward(micro)),
+                (values, row) -> all.add(Arrays.copyOf(values, width)));
+          }
+        });
     return all;
   }
 

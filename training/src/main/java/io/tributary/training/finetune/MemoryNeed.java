@@ -44,8 +44,10 @@ public record MemoryNeed(
   /** Python, PyTorch and transformers. */
   private static final long PYTHON_BYTES = 400L << 20;
 
-  /** What ND4J's kernels and cuBLAS take of a GPU. A guess: it has not been measured. */
-  private static final long CUDA_BYTES = 1L << 30;
+  /**
+   * ND4J's kernels take 554 MiB of a GPU, and its stacks 864 on an A100. cuBLAS's part is a guess.
+   */
+  private static final long CUDA_BYTES = 2L << 30;
 
   private static final Pattern IN_A_BLOCK = Pattern.compile("\\.\\d+\\.");
 
@@ -229,13 +231,15 @@ public record MemoryNeed(
     MemoryLimits limits = MemoryLimits.here();
     long fit =
         Math.min(
-            (limits.machineBytes() - PROCESS_BYTES - sharedBytes) / (nativeBytes + heapBytes),
-            Math.min(
-                (limits.nativeBytes() - sharedBytes) / nativeBytes,
-                limits.heapBytes() / heapBytes));
-    if (engine == Engine.ND4J_GPU) {
-      fit = Math.min(fit, (gpuLimitBytes - gpuBytes(0)) / nativeBytes);
-    }
+            limits.heapBytes() / heapBytes,
+            engine == Engine.ND4J_GPU
+                ? Math.min(
+                    (limits.machineBytes() - machineBytes(0)) / heapBytes,
+                    (gpuLimitBytes - gpuBytes(0)) / nativeBytes)
+                : Math.min(
+                    (limits.machineBytes() - PROCESS_BYTES - sharedBytes)
+                        / (nativeBytes + heapBytes),
+                    (limits.nativeBytes() - sharedBytes) / nativeBytes));
     return (int) Math.max(1, Math.min(Integer.MAX_VALUE, fit));
   }
 
@@ -261,8 +265,8 @@ public record MemoryNeed(
     return PROCESS_BYTES
         + engines * heapBytes
         + switch (engine) {
-          // On a GPU, ND4J gives an array a mirror on the host as soon as it has a view.
-          case DL4J, ND4J_CPU, ND4J_GPU -> sharedBytes + engines * nativeBytes;
+          case ND4J_GPU -> CUDA_BYTES; // the libraries are about as large on the host
+          case DL4J, ND4J_CPU -> sharedBytes + engines * nativeBytes;
           case PYTORCH_CPU -> engines * (PYTHON_BYTES + sharedBytes + nativeBytes);
           case PYTORCH_GPU -> engines * PYTHON_BYTES;
         };
@@ -288,7 +292,7 @@ public record MemoryNeed(
 
   Optional<String> objection(int engines, MemoryLimits limits) {
     String less = engines > 1 ? "lower --workers from " + engines : lessForOne();
-    long ofLibrary = engine.isPyTorch() ? 0 : sharedBytes + engines * nativeBytes;
+    long ofLibrary = engine.isPyTorch() || engine.onGpu() ? 0 : sharedBytes + engines * nativeBytes;
     return beyond(
             machineBytes(engines),
             limits.machineBytes(),

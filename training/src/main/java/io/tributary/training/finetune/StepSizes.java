@@ -100,7 +100,10 @@ record StepSizes(TransformerConfig model, BackendKind backend) {
     return switch (backend) {
       case CPU ->
           values + 2L * ROW_STEP * Runtime.getRuntime().availableProcessors() * (rows + ROW_STEP);
-      case ND4J -> (values + nd4jTemporaries(rows, keys)) * 17 / 16; // its buffers round up
+      case ND4J ->
+          (values + nd4jTemporaries(rows, keys))
+              * 8
+              / 7; // its buffers round up, and have spare rows
     };
   }
 
@@ -114,12 +117,16 @@ record StepSizes(TransformerConfig model, BackendKind backend) {
             Math.min(limit, padded * model.heads() * length),
             model.heads() / model.keyValueHeads() * length * length);
     long widest = Math.max(model.vocabularySize(), 2L * model.feedForwardWidth());
-    return padded * (4L * model.attentionWidth() + 6 * keys)
+    return padded * (3L * model.attentionWidth() + 4 * keys)
         + 2 * scores
         + length * length // the mask
         + rows * (2L * model.feedForwardWidth() + 4L * model.width() + 4L * model.attentionWidth())
-        + Math.min(limit, rows * model.vocabularySize()) // one-hot rows
-        + Math.min(limit, widest * model.width()) // a widened block of weights
-        + Math.min(rows, logitRows()) * answers(model); // logits on their way to the host
+        + Math.min(limit, rows * rows) // one-hot rows
+        + 2
+            * Math.max(
+                Math.min(limit, widest * Math.max(rows, model.width())),
+                2 * rows * model.feedForwardWidth()) // factors in other types
+        + Math.min(rows, logitRows())
+            * answers(model); // the exponentials of logits that are scored
   }
 }

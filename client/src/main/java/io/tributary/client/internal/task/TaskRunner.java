@@ -8,6 +8,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.runtime.Daemons;
 import io.tributary.common.wire.TaskId;
+import io.tributary.training.backend.GpuFullException;
 import java.io.IOException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
@@ -268,6 +269,8 @@ public final class TaskRunner implements TaskExecutor {
         } else if (e instanceof IOException) {
           LOG.error("{} failed ({}): {}", name, OneLine.of(e), MEND_DISK);
           ending = new Ending.Refused<>("this site cannot read or write its disk");
+        } else if (e instanceof UserErrorException && e.getCause() instanceof GpuFullException) {
+          ending = new Ending.Refused<>(String.valueOf(e.getMessage()));
         } else {
           // The message may name a path or quote data: it goes to this site's log only.
           if (e instanceof UserErrorException) {

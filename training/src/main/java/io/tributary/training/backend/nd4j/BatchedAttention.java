@@ -1,12 +1,8 @@
 package io.tributary.training.backend.nd4j;
 
-import static org.nd4j.linalg.indexing.NDArrayIndex.all;
-import static org.nd4j.linalg.indexing.NDArrayIndex.interval;
-
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.backend.Transpose;
 import java.util.function.Consumer;
-import org.nd4j.linalg.api.ndarray.INDArray;
 
 /**
  * Attention of B padded sequences, with T queries and S keys each, by batched matmuls and a mask.
@@ -18,10 +14,12 @@ final class BatchedAttention {
   private final TransformerConfig config;
   private final Buffers buffers;
   private final Ops ops;
+  private final LargeMatmuls matmuls;
   private final PaddedRows queries;
   private final PaddedRows keys;
-  private final INDArray mask;
+  private final Nd4jTensor mask;
   private final int group;
+  private final int keyWidth;
   private final int entriesAtOnce;
   private final double scale;
 
@@ -35,17 +33,20 @@ final class BatchedAttention {
       TransformerConfig config,
       PaddedRows queries,
       PaddedRows keys,
-      INDArray mask,
+      Nd4jTensor mask,
       int maxScores,
       Buffers buffers,
-      Ops ops) {
+      Ops ops,
+      LargeMatmuls matmuls) {
     this.config = config;
     this.buffers = buffers;
     this.ops = ops;
+    this.matmuls = matmuls;
     this.queries = queries;
     this.keys = keys;
     this.mask = mask;
     this.group = config.heads() / config.keyValueHeads();
+    this.keyWidth = config.keyValueHeads() * config.headWidth();
     this.entriesAtOnce = Math.max(1, maxScores / group / queries.length / keys.length);
     this.scale = 1 / Math.sqrt(config.headWidth());
   }
@@ -56,80 +57,73 @@ final class BatchedAttention {
    * @param qkv (N, (H + 2K) · s)
    * @param keysAndValues qkv again, or a cache (positions, 2K · s)
    */
-  void forward(INDArray qkv, INDArray keysAndValues, INDArray output) {
+  void forward(Nd4jTensor qkv, Nd4jTensor keysAndValues, Nd4jTensor output) {
     split(qkv, keysAndValues);
-    INDArray result = ofQueries("output");
+    Nd4jTensor result = ofQueries("output");
     inChunks(
         chunk ->
-            ops.matmul(
+            matmuls.attention(
                 chunk.weights(),
                 chunk.keys("values"),
                 Transpose.NEITHER,
                 1,
-                false,
                 chunk.queries("output")));
-    queries.pack(output, result);
+    queries.pack(result, output);
   }
 
-  void backward(INDArray qkv, INDArray gradOutput, INDArray gradQkv) {
+  void backward(Nd4jTensor qkv, Nd4jTensor gradOutput, Nd4jTensor gradQkv) {
     split(qkv, qkv);
-    ops.copy(queries.pad(gradOutput, config.headWidth(), true), ofQueries("output"));
+    queries.pad(gradOutput, ofQueries("output"));
     inChunks(this::backward);
-    queries.pack(gradQkv, ofQueries("grad-queries"), ofKeys("grad-keys"), ofKeys("grad-values"));
+    queries.pack(ofQueries("grad-queries"), gradQkv.columns(0, config.attentionWidth()));
+    keys.pack(ofKeys("grad-keys"), keyColumns(gradQkv));
+    keys.pack(ofKeys("grad-values"), valueColumns(gradQkv));
   }
 
   private void backward(Chunk chunk) {
-    INDArray weights = chunk.weights();
-    INDArray gradOutput = chunk.queries("output");
-    INDArray gradScores = buffers.take("attention.grad-scores", weights.shape());
-    ops.matmul(weights, gradOutput, Transpose.FIRST, 1, false, chunk.keys("grad-values"));
-    ops.matmul(gradOutput, chunk.keys("values"), Transpose.SECOND, 1, false, gradScores);
+    Nd4jTensor weights = chunk.weights();
+    Nd4jTensor gradOutput = chunk.queries("output");
+    Nd4jTensor gradScores = buffers.take("attention.scores", weights.shape());
+    matmuls.attention(weights, gradOutput, Transpose.FIRST, 1, chunk.keys("grad-values"));
+    matmuls.attention(gradOutput, chunk.keys("values"), Transpose.SECOND, 1, gradScores);
     // Through the softmax: p · g − p · Σ p · g.
-    INDArray p = chunk.byRow("attention.weights");
-    INDArray g = chunk.byRow("attention.grad-scores");
-    INDArray sums = buffers.take("attention.sums", p.size(0), 1);
+    Nd4jTensor p = chunk.byRow("attention.weights");
+    Nd4jTensor g = chunk.byRow("attention.scores");
+    Nd4jTensor sums = buffers.take("attention.sums", p.size(0), 1);
     ops.multiply(g, p, g);
     ops.rowSums(g, 1, sums);
     ops.multiply(p, sums, p);
     ops.subtract(g, p, g);
-    ops.matmul(
-        gradScores,
-        chunk.keys("keys"),
-        Transpose.NEITHER,
-        scale,
-        false,
-        chunk.queries("grad-queries"));
-    ops.matmul(
-        gradScores,
-        chunk.queries("queries"),
-        Transpose.FIRST,
-        scale,
-        false,
-        chunk.keys("grad-keys"));
+    matmuls.attention(
+        gradScores, chunk.keys("keys"), Transpose.NEITHER, scale, chunk.queries("grad-queries"));
+
+    matmuls.attention(
+        gradScores, chunk.queries("queries"), Transpose.FIRST, scale, chunk.keys("grad-keys"));
   }
 
   /** Copies queries, keys and values into dense arrays (B, heads, positions, s). */
-  private void split(INDArray qkv, INDArray keysAndValues) {
-    int size = config.headWidth();
-    int shared = config.keyValueHeads();
-    INDArray heads = queries.pad(qkv, size, false);
-    ops.copy(PaddedRows.heads(heads, 0, config.heads()), ofQueries("queries"));
-    if (keys != queries) {
-      heads = keys.pad(keysAndValues, size, false);
-    }
-    long first = heads.size(1) - 2L * shared;
-    ops.copy(PaddedRows.heads(heads, first, shared), ofKeys("keys"));
-    ops.copy(PaddedRows.heads(heads, first + shared, shared), ofKeys("values"));
+  private void split(Nd4jTensor qkv, Nd4jTensor keysAndValues) {
+    queries.pad(qkv.columns(0, config.attentionWidth()), ofQueries("queries"));
+    keys.pad(keyColumns(keysAndValues), ofKeys("keys"));
+    keys.pad(valueColumns(keysAndValues), ofKeys("values"));
+  }
+
+  private Nd4jTensor keyColumns(Nd4jTensor all) {
+    return all.columns(all.columns() - 2 * keyWidth, keyWidth);
+  }
+
+  private Nd4jTensor valueColumns(Nd4jTensor all) {
+    return all.columns(all.columns() - keyWidth, keyWidth);
   }
 
   /** (B, H, T, s). */
-  private INDArray ofQueries(String name) {
+  private Nd4jTensor ofQueries(String name) {
     return buffers.take(
         "attention." + name, queries.count, config.heads(), queries.length, config.headWidth());
   }
 
   /** (B, K, S, s). */
-  private INDArray ofKeys(String name) {
+  private Nd4jTensor ofKeys(String name) {
     return buffers.take(
         "attention." + name, keys.count, config.keyValueHeads(), keys.length, config.headWidth());
   }
@@ -155,40 +149,41 @@ final class BatchedAttention {
     }
 
     /** (E, G · T, s) of an array that {@link #ofQueries} has. */
-    INDArray queries(String name) {
+    Nd4jTensor queries(String name) {
       return own(name, group * queries.length);
     }
 
     /** (E, S, s) of an array that {@link #ofKeys} has. */
-    INDArray keys(String name) {
+    Nd4jTensor keys(String name) {
       return own(name, keys.length);
     }
 
-    private INDArray own(String name, int rows) {
+    private Nd4jTensor own(String name, int rows) {
       return own(buffers.take("attention." + name, entries(), rows, config.headWidth()));
     }
 
-    private INDArray own(INDArray all) {
-      return count == entries() ? all : all.get(interval(first, first + count), all(), all());
+    private Nd4jTensor own(Nd4jTensor all) {
+      return all.rows(first, count);
     }
 
     /** Computes softmax(scale · queries · keysᵀ + mask): (E, G · T, S). */
-    INDArray weights() {
-      String name = "attention.weights";
-      INDArray scores = buffers.take(name, count, (long) group * queries.length, keys.length);
-      ops.matmul(queries("queries"), keys("keys"), Transpose.SECOND, scale, false, scores);
+    Nd4jTensor weights() {
+      String name = "attention.scores";
+      Nd4jTensor scores = buffers.take(name, count, (long) group * queries.length, keys.length);
+      matmuls.attention(queries("queries"), keys("keys"), Transpose.SECOND, scale, scores);
       if (config.causal()) {
-        INDArray byHead = buffers.take(name, (long) count * group, queries.length, keys.length);
+        Nd4jTensor byHead = buffers.take(name, (long) count * group, queries.length, keys.length);
         ops.add(byHead, mask, byHead);
       } else {
         ops.add(scores, own(mask), scores);
       }
-      ops.softmax(byRow(name));
-      return scores;
+      Nd4jTensor weights = byRow("attention.weights");
+      ops.softmax(byRow(name), weights);
+      return weights.reshape(scores.shape());
     }
 
     /** (E · G · T, S). */
-    INDArray byRow(String name) {
+    Nd4jTensor byRow(String name) {
       return buffers.take(name, (long) count * group * queries.length, keys.length);
     }
   }

@@ -1,9 +1,8 @@
 package io.tributary.training.backend.nd4j;
 
 import io.tributary.training.backend.Activation;
-import io.tributary.training.backend.nd4j.Ops.Function;
+import io.tributary.training.backend.nd4j.Kernels.Function;
 import io.tributary.training.engine.GeluTable;
-import org.nd4j.linalg.api.ndarray.INDArray;
 
 /**
  * The activation functions in ND4J. They are built from elementary functions, because ND4J's own
@@ -19,35 +18,34 @@ final class Nd4jActivations {
   }
 
   /** The output is (N, width), and so is the input but for SwiGLU. */
-  void forward(Activation kind, Nd4jTensor input, INDArray output) {
+  void forward(Activation kind, Nd4jTensor input, Nd4jTensor output) {
     switch (kind) {
       case SWIGLU -> {
-        INDArray gate = half(input, 0);
+        Nd4jTensor gate = half(input, 0);
         ops.apply(Function.SIGMOID, gate, output);
         ops.multiply(output, gate, output);
         ops.multiply(output, half(input, 1), output);
       }
       case GELU_ERF, GELU_TANH -> {
-        cumulative(kind, input.array, output);
-        ops.multiply(output, input.array, output);
+        cumulative(kind, input, output);
+        ops.multiply(output, input, output);
       }
-      case TANH -> ops.apply(Function.TANH, input.array, output);
-      case RELU -> ops.relu(input.array, output);
+      case TANH -> ops.apply(Function.TANH, input, output);
+      case RELU -> ops.relu(input, output);
     }
   }
 
   /** Writes the output and the input's gradient, which may be the output's unless it is wider. */
   void backward(
       Activation kind,
-      Nd4jTensor input,
-      INDArray output,
-      INDArray gradOutput,
+      Nd4jTensor x,
+      Nd4jTensor output,
+      Nd4jTensor gradOutput,
       Nd4jTensor gradInput) {
-    INDArray x = input.array;
-    INDArray derivative = buffers.take("activation.derivative", output.shape());
+    Nd4jTensor derivative = buffers.take("activation.derivative", output.shape());
     switch (kind) {
       case SWIGLU -> {
-        swigluBackward(input, output, gradOutput, gradInput, derivative);
+        swigluBackward(x, output, gradOutput, gradInput, derivative);
         return;
       }
       case GELU_ERF, GELU_TANH -> { // Φ + x · Φ′
@@ -58,32 +56,32 @@ final class Nd4jActivations {
         ops.multiply(output, x, output);
       }
       case TANH -> { // 1 − tanh²
-        forward(kind, input, output);
+        forward(kind, x, output);
         ops.multiply(output, output, derivative);
-        oneMinus(derivative, derivative);
+        ops.oneMinus(derivative, derivative);
       }
       case RELU -> {
-        forward(kind, input, output);
+        forward(kind, x, output);
         ops.apply(Function.SIGN, output, derivative);
       }
     }
-    ops.multiply(gradOutput, derivative, gradInput.array);
+    ops.multiply(gradOutput, derivative, gradInput);
   }
 
   /** SiLU's derivative is σ + SiLU · (1 − σ). */
   private void swigluBackward(
       Nd4jTensor input,
-      INDArray output,
-      INDArray gradOutput,
+      Nd4jTensor output,
+      Nd4jTensor gradOutput,
       Nd4jTensor gradInput,
-      INDArray derivative) {
-    INDArray gate = half(input, 0);
-    INDArray up = half(input, 1);
-    INDArray sigmoid = buffers.take("activation.term", output.shape());
+      Nd4jTensor derivative) {
+    Nd4jTensor gate = half(input, 0);
+    Nd4jTensor up = half(input, 1);
+    Nd4jTensor sigmoid = buffers.take("activation.term", output.shape());
     ops.apply(Function.SIGMOID, gate, sigmoid);
     ops.multiply(sigmoid, gate, output); // SiLU
     ops.multiply(gradOutput, output, half(gradInput, 1));
-    oneMinus(sigmoid, derivative);
+    ops.oneMinus(sigmoid, derivative);
     ops.multiply(derivative, output, derivative);
     ops.add(derivative, sigmoid, derivative);
     ops.multiply(derivative, up, derivative);
@@ -92,7 +90,7 @@ final class Nd4jActivations {
   }
 
   /** Φ of GELU = x · Φ(x). In the form with tanh, (1 + tanh u) / 2 is the sigmoid of 2u. */
-  private void cumulative(Activation kind, INDArray x, INDArray result) {
+  private void cumulative(Activation kind, Nd4jTensor x, Nd4jTensor result) {
     if (kind == Activation.GELU_ERF) {
       ops.multiply(x, Math.sqrt(0.5), result);
       ops.apply(Function.ERF, result, result);
@@ -106,36 +104,31 @@ final class Nd4jActivations {
   }
 
   /** Φ′. */
-  private void density(Activation kind, INDArray x, INDArray cumulative, INDArray result) {
+  private void density(Activation kind, Nd4jTensor x, Nd4jTensor cumulative, Nd4jTensor result) {
     if (kind == Activation.GELU_ERF) {
       ops.multiply(x, x, result);
       ops.multiply(result, -0.5, result);
       ops.apply(Function.EXP, result, result);
       ops.multiply(result, 1 / Math.sqrt(2 * Math.PI), result);
     } else { // Φ · (1 − Φ) · 2u′
-      INDArray slope = buffers.take("activation.term", x.shape());
+      Nd4jTensor slope = buffers.take("activation.term", x.shape());
       quadratic(x, 3 * GeluTable.CUBIC, slope);
-      oneMinus(cumulative, result);
+      ops.oneMinus(cumulative, result);
       ops.multiply(result, cumulative, result);
       ops.multiply(result, slope, result);
     }
   }
 
   /** 2 · √(2/π) · (1 + factor · x²). */
-  private void quadratic(INDArray x, double factor, INDArray result) {
+  private void quadratic(Nd4jTensor x, double factor, Nd4jTensor result) {
     ops.multiply(x, x, result);
     ops.multiply(result, 2 * GeluTable.SCALE * factor, result);
     ops.add(result, 2 * GeluTable.SCALE, result);
   }
 
-  private void oneMinus(INDArray x, INDArray result) {
-    ops.multiply(x, -1, result);
-    ops.add(result, 1, result);
-  }
-
   /** The gate's columns, or the others. */
-  private static INDArray half(Nd4jTensor both, int which) {
+  private static Nd4jTensor half(Nd4jTensor both, int which) {
     int width = both.columns() / 2;
-    return both.columns(which * width, width).array;
+    return both.columns(which * width, width);
   }
 }

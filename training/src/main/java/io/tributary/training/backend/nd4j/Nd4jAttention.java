@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import org.nd4j.linalg.api.ndarray.INDArray;
 
 /**
  * Attention for one micro-batch. It uploads indices, masks and angles once, for all layers. The
@@ -30,6 +29,7 @@ final class Nd4jAttention implements AttentionOps {
   private final Buffers buffers;
   private final Transfers transfers;
   private final Ops ops;
+  private final LargeMatmuls matmuls;
   private final @Nullable Nd4jRotary rotary;
   private final List<BatchedAttention> batches = new ArrayList<>();
 
@@ -40,13 +40,15 @@ final class Nd4jAttention implements AttentionOps {
       int maxScores,
       Buffers buffers,
       Transfers transfers,
-      Ops ops) {
+      Ops ops,
+      LargeMatmuls matmuls) {
     this.config = config;
     this.sequences = sequences;
     this.maxScores = maxScores;
     this.buffers = buffers;
     this.transfers = transfers;
     this.ops = ops;
+    this.matmuls = matmuls;
     this.rotary =
         config.rotaryWidth() == 0
             ? null
@@ -68,10 +70,10 @@ final class Nd4jAttention implements AttentionOps {
     }
     int[] lengths = sequences.stream().mapToInt(each -> each.tokens().length).toArray();
     int length = Nd4jBackend.paddedLength(IntStream.of(lengths).max().orElseThrow());
-    PaddedRows rows = new PaddedRows("batch", lengths, length, buffers, transfers, ops);
-    INDArray mask =
+    PaddedRows rows = new PaddedRows("batch", lengths, length, transfers, ops);
+    Nd4jTensor mask =
         config.causal() ? causalMask("batch", 0, length, length) : paddingMask(lengths, length);
-    return new BatchedAttention(config, rows, rows, mask, maxScores, buffers, ops);
+    return new BatchedAttention(config, rows, rows, mask, maxScores, buffers, ops, matmuls);
   }
 
   private BatchedAttention withCache(Sequence sequence) {
@@ -81,38 +83,28 @@ final class Nd4jAttention implements AttentionOps {
     int length = Nd4jBackend.paddedLength(seen);
     return new BatchedAttention(
         config,
-        new PaddedRows(name, new int[] {count}, count, buffers, transfers, ops),
-        new PaddedRows(name + ".cache", new int[] {seen}, length, buffers, transfers, ops),
+        new PaddedRows(name, new int[] {count}, count, transfers, ops),
+        new PaddedRows(name + ".cache", new int[] {seen}, length, transfers, ops),
         causalMask(name, sequence.firstPosition(), count, length),
         maxScores,
         buffers,
-        ops);
+        ops,
+        matmuls);
   }
 
   /** (1, T, S), made on the device. Padding comes last, so no real query sees it. */
-  private INDArray causalMask(String name, int firstPosition, int queries, int keys) {
-    INDArray mask = buffers.take(name + ".mask", queries, keys);
+  private Nd4jTensor causalMask(String name, int firstPosition, int queries, int keys) {
+    Nd4jTensor mask = buffers.take(name + ".mask", queries, keys);
     ops.fill(0, mask);
-    ops.add(mask, transfers.upload(name + ".keys", positions(0, keys), 1, keys), mask);
-    ops.subtract(
-        mask,
-        transfers.upload(name + ".queries", positions(firstPosition, queries), queries, 1),
-        mask);
+    ops.add(mask, transfers.range(name + ".keys", 0, 1, keys), mask);
+    ops.subtract(mask, transfers.range(name + ".queries", firstPosition, queries, 1), mask);
     ops.relu(mask, mask); // how far a key is ahead of the query
     ops.multiply(mask, MASKED, mask);
     return buffers.take(name + ".mask", 1, queries, keys);
   }
 
-  private static float[] positions(int first, int count) {
-    float[] positions = new float[count];
-    for (int i = 0; i < count; i++) {
-      positions[i] = (float) first + i;
-    }
-    return positions;
-  }
-
   /** (B · K, 1, S). */
-  private INDArray paddingMask(int[] lengths, int length) {
+  private Nd4jTensor paddingMask(int[] lengths, int length) {
     int entries = lengths.length * config.keyValueHeads();
     float[] mask = new float[entries * length];
     for (int entry = 0; entry < entries; entry++) {

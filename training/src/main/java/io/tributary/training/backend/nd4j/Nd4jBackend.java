@@ -13,21 +13,22 @@ import io.tributary.training.backend.Normalization;
 import io.tributary.training.backend.Parameters;
 import io.tributary.training.backend.RotaryAngles;
 import io.tributary.training.backend.Sequence;
+import io.tributary.training.backend.TargetScores;
 import io.tributary.training.backend.Tensor;
-import io.tributary.training.backend.Transpose;
 import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.LogitLoss;
-import java.util.Arrays;
+import io.tributary.training.engine.Precision;
 import java.util.List;
-import java.util.Objects;
+import java.util.function.Function;
 import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.nd4j.linalg.api.buffer.DataType;
-import org.nd4j.linalg.api.ndarray.INDArray;
 import org.nd4j.linalg.factory.Nd4j;
-import org.nd4j.nativeblas.NativeOpsHolder;
 
-/** The operations in ND4J, on whichever device its build uses. Every tensor is an ND4J array. */
+/**
+ * The operations in ND4J, on whichever device its build uses. Every tensor lies in one of its
+ * buffers.
+ */
 public final class Nd4jBackend implements Backend {
   /**
    * Most values in a temporary array that can be computed in parts: attention weights, one-hot
@@ -38,40 +39,92 @@ public final class Nd4jBackend implements Backend {
   /** ND4J keeps an index for each shape of a softmax, so sequences are padded to few lengths. */
   private static final int LENGTH_STEP = 32;
 
+  /** A narrower model gains nothing from tensor cores, because its time goes into calls. */
+  private static final int MIN_ROUNDED_WIDTH = 256;
+
+  private static final float MAX_FLOAT16 = 65_504;
+
   private final TransformerConfig config;
   private final int maxTemporary;
+  private final Device device;
+  private final TensorCores cores;
   private final Buffers buffers = new Buffers();
-  final Transfers transfers = new Transfers(buffers);
-  final Ops ops = new Ops(buffers, transfers);
-  private final Nd4jNorms norms = new Nd4jNorms(buffers, ops);
-  private final Nd4jActivations activations = new Nd4jActivations(buffers, ops);
-  private final Nd4jLosses losses = new Nd4jLosses(buffers, transfers, ops);
+  final Transfers transfers;
+  final Ops ops;
+  private final LargeMatmuls matmuls;
+  private final Nd4jLookups lookups;
+  private final Nd4jNorms norms;
+  private final Nd4jActivations activations;
+  private final Nd4jLosses losses;
   private final Nd4jParameters parameters;
   private final RotaryAngles angles;
 
   /**
-   * Loads ND4J.
+   * Loads ND4J, and computes in float32.
    *
    * @param trains whether gradients will be asked for
    */
   public Nd4jBackend(TransformerConfig config, boolean trains) {
-    this(config, trains, MAX_TEMPORARY);
+    this(config, trains, Precision.FLOAT32);
   }
 
-  Nd4jBackend(TransformerConfig config, boolean trains, int maxTemporary) {
+  /** The same with a precision, which matters only on a GPU with tensor cores. */
+  public Nd4jBackend(TransformerConfig config, boolean trains, Precision precision) {
+    this(config, trains, device -> tensorCores(device, precision, config.width()), MAX_TEMPORARY);
+  }
+
+  Nd4jBackend(
+      TransformerConfig config,
+      boolean trains,
+      Function<Device, TensorCores> choice,
+      int maxTemporary) {
     load();
     this.config = config;
     this.maxTemporary = maxTemporary;
-    this.parameters =
-        new Nd4jParameters(buffers, transfers, ops, config.layout().parameterCount(), trains);
+    this.device = Device.open();
+    try {
+      this.cores = choice.apply(device);
+    } catch (RuntimeException e) {
+      device.close();
+      throw e;
+    }
+    this.transfers = new Transfers(device, buffers);
+    this.ops = new Ops(device, buffers, transfers);
+    this.matmuls = new LargeMatmuls(device, cores, buffers, ops, maxTemporary);
+    this.lookups = new Nd4jLookups(buffers, transfers, ops, maxTemporary);
+    this.norms = new Nd4jNorms(buffers, ops);
+    this.activations = new Nd4jActivations(buffers, ops);
+    this.losses = new Nd4jLosses(buffers, transfers, ops);
+    this.parameters = new Nd4jParameters(transfers, ops, config.layout().parameterCount(), trains);
     this.angles = new RotaryAngles(config);
   }
 
-  /** The memory of the calling thread's GPU, in a CUDA build. Loads ND4J. */
-  public static long gpuBytes() {
+  private static TensorCores tensorCores(Device device, Precision precision, int width) {
+    boolean exact =
+        precision == Precision.FLOAT32
+            || (precision == Precision.AUTO && width < MIN_ROUNDED_WIDTH);
+    return exact ? TensorCores.NONE : TensorCoreTrial.passed(device);
+  }
+
+  /** How this precision multiplies on the calling thread's device, in a few words. Loads ND4J. */
+  public static String describe(Precision precision) {
     load();
-    int device = Nd4j.getAffinityManager().getDeviceForCurrentThread();
-    return NativeOpsHolder.getInstance().getDeviceNativeOps().getDeviceTotalMemory(device);
+    Device device = Device.open();
+    try {
+      TensorCores cores = tensorCores(device, precision, MIN_ROUNDED_WIDTH);
+      return cores
+          + (cores != TensorCores.NONE && precision == Precision.AUTO
+              ? " from a model width of " + MIN_ROUNDED_WIDTH
+              : "");
+    } finally {
+      device.close();
+    }
+  }
+
+  /** The free memory of the calling thread's GPU, in a CUDA build. Loads ND4J. */
+  public static long freeGpuBytes() {
+    load();
+    return Natives.OPS.getDeviceFreeMemory(Nd4j.getAffinityManager().getDeviceForCurrentThread());
   }
 
   /** Starts ND4J for the calling thread, or says what it lacks. */
@@ -83,8 +136,8 @@ public final class Nd4jBackend implements Backend {
         throw e;
       }
       throw UserErrorException.failed(
-          "this is a CUDA build, but ND4J cannot start on a GPU: it needs NVIDIA's driver, CUDA 11.6"
-              + " and cuDNN 8, and `tributary doctor` says what is missing. To fine-tune on the CPU,"
+          "this is a CUDA build, but ND4J cannot start on a GPU: it needs NVIDIA's driver and libraries"
+              + " (docs/how-to/gpu.md), and `tributary doctor` says what is missing. To fine-tune on the CPU,"
               + " set TRIBUTARY_BACKEND=cpu, or training.backend in a site's file",
           e);
     }
@@ -102,19 +155,28 @@ public final class Nd4jBackend implements Backend {
 
   @Override
   public String device() {
-    return "nd4j " + Nd4j.getAffinityManager().getDeviceForCurrentThread();
+    return "nd4j " + device.index() + ", " + cores;
   }
 
   @Override
   public Tensor allocate(int rows, int columns, boolean bfloat16) {
-    // Only matmul and the lookup widen what they read, so a bias or gain is always float32.
-    DataType type = bfloat16 && rows > 1 ? DataType.BFLOAT16 : DataType.FLOAT;
-    return new Nd4jTensor(Nd4jTensor.newArray(type, rows, columns));
+    return allocate(rows, columns, bfloat16 ? DataType.BFLOAT16 : DataType.FLOAT);
+  }
+
+  private static Tensor allocate(int rows, int columns, DataType type) {
+    // Only matmul and the lookup read 16 bits, so a bias or gain is always float32.
+    return Nd4jTensor.of(
+        new Allocation(rows > 1 ? type : DataType.FLOAT, (long) rows * columns), rows, columns);
+  }
+
+  @Override
+  public Tensor allocateFrozen(int rows, int columns, boolean bfloat16) {
+    return allocate(rows, columns, bfloat16 ? cores.frozenType : DataType.FLOAT);
   }
 
   @Override
   public Tensor scratch(String name, int rows, int columns) {
-    return new Nd4jTensor(buffers.take("model." + name, rows, columns));
+    return buffers.take("model." + name, rows, columns);
   }
 
   @Override
@@ -124,14 +186,29 @@ public final class Nd4jBackend implements Backend {
 
   @Override
   public void write(float[] values, Tensor into) {
+    if (array(into).dataType() == DataType.FLOAT16) {
+      requireFloat16(values, into.rows() * into.columns());
+    }
     ops.copy(transfers.upload("values", values, into.rows(), into.columns()), array(into));
+    device.finish(); // engines on other threads share the base
+  }
+
+  private static void requireFloat16(float[] weights, int count) {
+    for (int i = 0; i < count; i++) {
+      if (Math.abs(weights[i]) > MAX_FLOAT16) {
+        throw UserErrorException.failed(
+            "the base has a weight of "
+                + weights[i]
+                + ", but this GPU multiplies in float16, which ends at 65,504: state the precision float32");
+      }
+    }
   }
 
   @Override
   public void read(Tensor tensor, ObjIntConsumer<float[]> eachRow) {
-    INDArray copy = buffers.take("download", tensor.rows(), tensor.columns());
-    ops.copy(array(tensor), copy);
-    transfers.download(copy, eachRow);
+    Nd4jTensor own = array(tensor);
+    boolean readable = own.isDense() && own.dataType() == DataType.FLOAT;
+    transfers.download(readable ? own : ops.converted("widened", own, DataType.FLOAT), eachRow);
   }
 
   @Override
@@ -160,37 +237,23 @@ public final class Nd4jBackend implements Backend {
 
   @Override
   public void matmul(Matmul operands, boolean accumulate, Tensor result) {
-    Tensor a = operands.a();
-    Tensor b = operands.b();
-    Transpose transpose = operands.transpose();
-    if (array(b).dataType() == DataType.FLOAT) {
-      ops.matmul(array(a), array(b), transpose, operands.scale(), accumulate, array(result));
-      return;
-    }
-    // A frozen matrix stays in 16 bits, and is widened a block of rows at a time.
-    int step = Math.max(1, maxTemporary / b.columns());
-    for (int first = 0; first < b.rows(); first += step) {
-      int count = Math.min(step, b.rows() - first);
-      INDArray block = buffers.take("widened", count, b.columns());
-      ops.copy(array(b.rows(first, count)), block);
-      boolean givesColumns = transpose == Transpose.SECOND;
-      ops.matmul(
-          array(givesColumns ? a : a.columns(first, count)),
-          block,
-          transpose,
-          operands.scale(),
-          accumulate || (first > 0 && !givesColumns),
-          array(givesColumns ? result.columns(first, count) : result));
-    }
+    matmuls.exact(gemm(operands, accumulate, result));
+  }
+
+  private static Gemm gemm(Matmul operands, boolean accumulate, Tensor result) {
+    return new Gemm(
+        array(operands.a()),
+        array(operands.b()),
+        operands.transpose(),
+        operands.scale(),
+        accumulate,
+        array(result));
   }
 
   @Override
   public void linear(List<Matmul> terms, @Nullable Tensor start, Tensor result) {
-    boolean accumulate = start == result;
-    for (Matmul term : terms) {
-      matmul(term, accumulate, result);
-      accumulate = true;
-    }
+    matmuls.linear(gemm(terms.get(0), start == result, result));
+    terms.stream().skip(1).forEach(adapter -> matmul(adapter, true, result));
     if (start != null && start != result) {
       add(start, result);
     }
@@ -198,31 +261,12 @@ public final class Nd4jBackend implements Backend {
 
   @Override
   public void gatherRows(Tensor table, int[] rows, boolean accumulate, Tensor result) {
-    for (int row : rows) {
-      Objects.checkIndex(row, table.rows()); // the device does not check
-    }
-    DataType type = array(table).dataType();
-    INDArray found = buffers.take("gathered " + type, type, rows.length, table.columns());
-    ops.gather(array(table), transfers.upload("rows", rows), found);
-    if (accumulate) {
-      INDArray widened = buffers.take("widened", found.shape());
-      ops.copy(found, widened);
-      ops.add(array(result), widened, array(result));
-    } else {
-      ops.copy(found, array(result));
-    }
+    lookups.gather(array(table), rows, accumulate, array(result));
   }
 
-  /** A matmul with one-hot rows: a GPU's scatter loses sums where an index is repeated. */
   @Override
   public void scatterAddRows(Tensor values, int[] rows, Tensor table) {
-    int step = Math.max(1, maxTemporary / table.rows());
-    for (int first = 0; first < rows.length; first += step) {
-      int count = Math.min(step, rows.length - first);
-      INDArray oneHot = buffers.take("one-hot", count, table.rows());
-      ops.oneHot(transfers.upload("rows", Arrays.copyOfRange(rows, first, first + count)), oneHot);
-      ops.matmul(oneHot, array(values.rows(first, count)), Transpose.FIRST, 1, true, array(table));
-    }
+    lookups.scatterAdd(array(values), rows, array(table));
   }
 
   @Override
@@ -247,7 +291,8 @@ public final class Nd4jBackend implements Backend {
 
   @Override
   public AttentionOps attention(List<Sequence> sequences) {
-    return new Nd4jAttention(config, angles, sequences, maxTemporary, buffers, transfers, ops);
+    return new Nd4jAttention(
+        config, angles, sequences, maxTemporary, buffers, transfers, ops, matmuls);
   }
 
   @Override
@@ -269,15 +314,12 @@ public final class Nd4jBackend implements Backend {
 
   @Override
   public void headActivationBackward(Activation kind, Tensor input, Tensor gradient) {
-    Tensor output = new Nd4jTensor(buffers.take("head.output", input.rows(), input.columns()));
+    Tensor output = buffers.take("head.output", input.rows(), input.columns());
     activationBackward(kind, input, output, gradient, gradient);
   }
 
   @Override
   public double crossEntropy(Tensor logits, int[] targets, float scale) {
-    for (int target : targets) {
-      Objects.checkIndex(target, logits.columns());
-    }
     return losses.crossEntropy(array(logits), targets, scale);
   }
 
@@ -286,9 +328,23 @@ public final class Nd4jBackend implements Backend {
     return losses.logitLoss(loss, array(logits), targets, scale);
   }
 
+  /** Scores logits (rows, classes) without downloading them, and overwrites them. */
+  public void score(Tensor logits, int[] targets, TargetScores each) {
+    losses.score(array(logits), targets, each);
+  }
+
+  @Override
+  public void freeScratch() {
+    buffers.free();
+    ops.forgetConstants();
+  }
+
   @Override
   public void close() {
-    ops.free();
-    buffers.free();
+    freeScratch();
+    parameters.free();
+    ops.close();
+    transfers.close();
+    device.close();
   }
 }

@@ -1,12 +1,13 @@
 package io.tributary.training.backend.nd4j;
 
-import io.tributary.training.backend.nd4j.Ops.Function;
+import io.tributary.training.backend.TargetScores;
+import io.tributary.training.backend.nd4j.Kernels.Function;
+import io.tributary.training.backend.nd4j.RowMoves.Rows;
 import io.tributary.training.engine.LogitLoss;
-import org.nd4j.linalg.api.ndarray.INDArray;
 
 /**
  * The losses in ND4J. The logits are dense and (rows, classes), and become scale · their gradient.
- * Only one number for each row comes back to the host.
+ * Only a few numbers for each row come back to the host.
  */
 final class Nd4jLosses {
   private final Buffers buffers;
@@ -20,39 +21,71 @@ final class Nd4jLosses {
   }
 
   /** A row's loss is ln Σ e^logit less the target's logit, and its gradient softmax − one-hot. */
-  double crossEntropy(INDArray logits, int[] targets, float scale) {
-    INDArray classes = transfers.upload("targets", targets);
-    INDArray oneHot = buffers.take("one-hot", logits.shape());
-    INDArray ofTarget = buffers.take("loss.of-target", targets.length, 1);
-    INDArray losses = buffers.take("loss.rows", targets.length, 1);
-    ops.rowMaxima(logits, ofTarget);
-    ops.subtract(logits, ofTarget, logits); // so that no exponential overflows
-    ops.oneHot(classes, oneHot);
-    ops.multiply(oneHot, logits, oneHot);
-    ops.rowSums(oneHot, 1, ofTarget);
+  double crossEntropy(Nd4jTensor logits, int[] targets, float scale) {
+    Nd4jTensor ofTarget = buffers.take("loss.of-target", targets.length, 1);
+    RowMoves cells =
+        RowMoves.upload("targets", Rows.cells(logits, targets), Rows.all(ofTarget), transfers);
+    Nd4jTensor losses = buffers.take("loss.rows", targets.length, 1);
+    subtractMaxima(logits, ofTarget);
+    ops.move(cells, logits, ofTarget);
     ops.apply(Function.EXP, logits, logits);
     ops.rowSums(logits, 1, losses);
     ops.divide(logits, losses, logits);
     ops.apply(Function.LOG, losses, losses);
     ops.subtract(losses, ofTarget, losses);
-    ops.oneHot(classes, oneHot);
-    ops.subtract(logits, oneHot, logits);
-    scale(logits, scale);
+
+    ops.move(cells, logits, ofTarget);
+    ops.add(ofTarget, -1, ofTarget);
+    ops.move(cells.back(), ofTarget, logits);
+    ops.scale(logits, scale);
     return total(losses);
   }
 
-  double logitLoss(LogitLoss loss, INDArray logits, float[] values, float scale) {
-    INDArray targets = transfers.upload("real-targets", values, logits.shape());
-    INDArray each = buffers.take("loss.each", logits.shape());
+  /** Overwrites the logits. */
+  void score(Nd4jTensor logits, int[] targets, TargetScores each) {
+    Nd4jTensor column = buffers.take("loss.rows", targets.length, 1);
+    subtractMaxima(logits, column);
+    ops.move(
+        RowMoves.upload("targets", Rows.cells(logits, targets), Rows.all(column), transfers),
+        logits,
+        column);
+    float[] ofTarget = transfers.download(column);
+    Nd4jTensor exponentials = buffers.take("loss.each", logits.shape());
+    ops.apply(Function.EXP, logits, exponentials);
+    ops.rowSums(exponentials, 1, column);
+    float[] sums = transfers.download(column);
+
+    // The largest logits are now 0, so sign · classes − index is largest at the first of them.
+    int classes = logits.columns();
+    ops.apply(Function.SIGN, logits, logits);
+    ops.multiply(logits, classes, logits);
+    ops.subtract(logits, transfers.range("classes", 0, 1, classes), logits);
+    ops.rowMaxima(logits, column);
+    float[] negatedAnswers = transfers.download(column);
+    for (int row = 0; row < targets.length; row++) {
+      double loss = Math.log(sums[row]) - ofTarget[row];
+      each.accept(row, loss, !Double.isNaN(loss) && (int) -negatedAnswers[row] == targets[row]);
+    }
+  }
+
+  /** After this, no exponential overflows. */
+  private void subtractMaxima(Nd4jTensor logits, Nd4jTensor maxima) {
+    ops.rowMaxima(logits, maxima);
+    ops.subtract(logits, maxima, logits);
+  }
+
+  double logitLoss(LogitLoss loss, Nd4jTensor logits, float[] values, float scale) {
+    Nd4jTensor targets = transfers.upload("real-targets", values, logits.shape());
+    Nd4jTensor each = buffers.take("loss.each", logits.shape());
     long classes = logits.size(1);
     switch (loss) {
       case SQUARED_ERROR -> {
         ops.subtract(logits, targets, logits);
         ops.multiply(logits, logits, each);
-        scale(logits, 2 * scale / classes);
+        ops.scale(logits, 2 * scale / classes);
       }
       case BINARY_CROSS_ENTROPY -> { // max(x, 0) − x · target + ln(1 + e^−|x|)
-        INDArray term = buffers.take("loss.term", logits.shape());
+        Nd4jTensor term = buffers.take("loss.term", logits.shape());
         ops.apply(Function.SIGN, logits, each);
         ops.multiply(each, logits, each);
         ops.multiply(each, -1, each);
@@ -63,24 +96,18 @@ final class Nd4jLosses {
         ops.subtract(each, term, each);
         ops.apply(Function.SIGMOID, logits, logits);
         ops.subtract(logits, targets, logits);
-        scale(logits, scale / classes);
+        ops.scale(logits, scale / classes);
       }
     }
-    INDArray losses = buffers.take("loss.rows", logits.size(0), 1);
+    Nd4jTensor losses = buffers.take("loss.rows", logits.size(0), 1);
     ops.rowSums(each, 1.0 / classes, losses);
     return total(losses);
   }
 
-  /** The scale changes from batch to batch, so it is not kept as a constant. */
-  private void scale(INDArray gradient, float scale) {
-    ops.multiply(gradient, transfers.upload("loss-scale", new float[] {scale}, 1), gradient);
-  }
+  private double total(Nd4jTensor losses) {
 
-  private double total(INDArray losses) {
-    float[] values = new float[(int) losses.length()];
-    transfers.download(losses, values);
     double sum = 0;
-    for (float value : values) {
+    for (float value : transfers.download(losses)) {
       sum += value;
     }
     return sum;

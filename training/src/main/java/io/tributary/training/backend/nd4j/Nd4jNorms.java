@@ -4,8 +4,7 @@ import static io.tributary.training.backend.nd4j.Nd4jTensor.array;
 
 import io.tributary.training.backend.Normalization;
 import io.tributary.training.backend.Tensor;
-import io.tributary.training.backend.nd4j.Ops.Function;
-import org.nd4j.linalg.api.ndarray.INDArray;
+import io.tributary.training.backend.nd4j.Kernels.Function;
 
 /**
  * LayerNorm and RMSNorm in ND4J. Every array here is dense and (rows, width), where a row is a
@@ -21,15 +20,15 @@ final class Nd4jNorms {
   }
 
   /** The output may be the input. */
-  void forward(Normalization norm, INDArray input, INDArray output) {
-    INDArray normalized = shaped(norm.normalized(), input.size(0));
-    INDArray inverseRms = shaped(norm.inverseRms(), input.size(0)); // (rows, 1)
-    INDArray centered = input;
+  void forward(Normalization norm, Nd4jTensor input, Nd4jTensor output) {
+    Nd4jTensor normalized = shaped(norm.normalized(), input.size(0));
+    Nd4jTensor inverseRms = shaped(norm.inverseRms(), input.size(0)); // (rows, 1)
+    Nd4jTensor centered = input;
     if (norm.centered()) {
       ops.subtract(input, rowMeans(input), normalized);
       centered = normalized;
     }
-    INDArray squares = buffers.take("norm.products", input.shape());
+    Nd4jTensor squares = buffers.take("norm.products", input.shape());
     ops.multiply(centered, centered, squares);
     ops.add(rowMeans(squares), norm.epsilon(), inverseRms);
     ops.apply(Function.RSQRT, inverseRms, inverseRms);
@@ -41,9 +40,9 @@ final class Nd4jNorms {
   }
 
   /** With n the normalized row and g its gradient: inverseRms · (g − mean(g) − n · mean(g · n)). */
-  void backward(Normalization norm, INDArray gradient) {
-    INDArray normalized = shaped(norm.normalized(), gradient.size(0));
-    INDArray products = buffers.take("norm.products", gradient.shape());
+  void backward(Normalization norm, Nd4jTensor gradient) {
+    Nd4jTensor normalized = shaped(norm.normalized(), gradient.size(0));
+    Nd4jTensor products = buffers.take("norm.products", gradient.shape());
     if (norm.bias() != null && norm.bias().gradient() != null) {
       ops.addColumnSums(gradient, array(norm.bias().gradient()));
     }
@@ -62,10 +61,10 @@ final class Nd4jNorms {
   }
 
   /** Applies a pass to a dense copy of (N, heads · s) in the shape (N · heads, s). */
-  void byHead(Normalization norm, INDArray heads, boolean backward) {
+  void byHead(Normalization norm, Nd4jTensor heads, boolean backward) {
     int width = norm.gain().value().columns();
-    INDArray dense = buffers.take("norm.heads", heads.shape());
-    INDArray rows = buffers.take("norm.heads", heads.length() / width, width);
+    Nd4jTensor dense = buffers.take("norm.heads", heads.shape());
+    Nd4jTensor rows = buffers.take("norm.heads", heads.length() / width, width);
     ops.copy(heads, dense);
     if (backward) {
       backward(norm, rows);
@@ -76,14 +75,14 @@ final class Nd4jNorms {
   }
 
   /** (rows, 1), valid until the next call. */
-  private INDArray rowMeans(INDArray x) {
-    INDArray means = buffers.take("norm.means", x.size(0), 1);
+  private Nd4jTensor rowMeans(Nd4jTensor x) {
+    Nd4jTensor means = buffers.take("norm.means", x.size(0), 1);
     ops.rowSums(x, 1.0 / x.size(1), means);
     return means;
   }
 
-  private static INDArray shaped(Tensor dense, long rows) {
-    INDArray array = array(dense);
-    return dense.rows() == rows ? array : array.reshape('c', rows, array.length() / rows);
+  private static Nd4jTensor shaped(Tensor dense, long rows) {
+    Nd4jTensor array = array(dense);
+    return dense.rows() == rows ? array : array.reshape(rows, array.length() / rows);
   }
 }

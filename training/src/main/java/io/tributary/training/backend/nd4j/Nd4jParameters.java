@@ -1,7 +1,5 @@
 package io.tributary.training.backend.nd4j;
 
-import static org.nd4j.linalg.indexing.NDArrayIndex.interval;
-
 import io.tributary.common.tensor.TensorSpec;
 import io.tributary.training.backend.Parameters;
 import io.tributary.training.backend.Tensor;
@@ -9,20 +7,18 @@ import io.tributary.training.backend.Weight;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.nd4j.linalg.api.ndarray.INDArray;
 
 /**
  * The trained tensors as views of one flat array, and their gradients of another. So a step has one
  * upload of parameters and one download of the gradient, however many layers there are.
  */
 final class Nd4jParameters implements Parameters {
-  private static final String VALUES = "parameters";
   private static final float[] NONE = {};
 
   /** A tensor whose value is that of the base plus a trained change. */
-  private record Sum(INDArray base, INDArray change, INDArray value) {}
+  private record Sum(Nd4jTensor base, Nd4jTensor change, Nd4jTensor value) {}
 
-  private final Buffers buffers;
+  private final Buffers buffers = new Buffers();
   private final Transfers transfers;
   private final Ops ops;
   private final int count;
@@ -30,8 +26,7 @@ final class Nd4jParameters implements Parameters {
   private final List<Sum> sums = new ArrayList<>();
   private float[] callersGradient = NONE;
 
-  Nd4jParameters(Buffers buffers, Transfers transfers, Ops ops, int count, boolean trains) {
-    this.buffers = buffers;
+  Nd4jParameters(Transfers transfers, Ops ops, int count, boolean trains) {
     this.transfers = transfers;
     this.ops = ops;
     this.count = count;
@@ -40,31 +35,33 @@ final class Nd4jParameters implements Parameters {
 
   @Override
   public Weight declare(TensorSpec tensor, @Nullable Tensor base) {
-    INDArray value = within(transfers.destination(VALUES, count), tensor);
+    Nd4jTensor value = within(values(), tensor);
     if (base != null) {
       // A job may train fewer positions than the base has.
-      INDArray rows = Nd4jTensor.array(base.rows(0, (int) value.size(0)));
+      Nd4jTensor rows = Nd4jTensor.array(base.rows(0, (int) value.size(0)));
       Sum sum = new Sum(rows, value, buffers.take("sum." + tensor.name(), value.shape()));
       sums.add(sum);
       value = sum.value;
     }
-    return new Weight(
-        new Nd4jTensor(value), trains ? new Nd4jTensor(within(gradient(), tensor)) : null, false);
+    return new Weight(value, trains ? within(gradient(), tensor) : null, false);
   }
 
-  private static INDArray within(INDArray flat, TensorSpec tensor) {
+  private static Nd4jTensor within(Nd4jTensor flat, TensorSpec tensor) {
     int columns = tensor.shape().get(tensor.shape().size() - 1);
-    return flat.get(interval(tensor.offset(), tensor.end()))
-        .reshape('c', tensor.size() / columns, columns);
+    return flat.slice(0, tensor.offset(), tensor.size()).reshape(tensor.size() / columns, columns);
   }
 
-  private INDArray gradient() {
+  private Nd4jTensor values() {
+    return buffers.take("values", count);
+  }
+
+  private Nd4jTensor gradient() {
     return buffers.take("gradient", count);
   }
 
   @Override
   public void load(float[] values) {
-    transfers.upload(VALUES, values, count);
+    transfers.upload(values, values());
     for (Sum sum : sums) {
       ops.copy(sum.base, sum.value);
       ops.add(sum.value, sum.change, sum.value);
@@ -85,5 +82,9 @@ final class Nd4jParameters implements Parameters {
   @Override
   public void release() {
     callersGradient = NONE;
+  }
+
+  void free() {
+    buffers.free();
   }
 }

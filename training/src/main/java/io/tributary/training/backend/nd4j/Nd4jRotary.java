@@ -5,7 +5,6 @@ import io.tributary.training.backend.RotaryAngles;
 import io.tributary.training.backend.Sequence;
 import io.tributary.training.backend.Transpose;
 import java.util.List;
-import org.nd4j.linalg.api.ndarray.INDArray;
 
 /**
  * Rotary position embeddings for one micro-batch: x · cos + rotateHalf(x) · sin, where rotateHalf
@@ -15,9 +14,9 @@ final class Nd4jRotary {
   private final Buffers buffers;
   private final Ops ops;
   private final int size;
-  private final INDArray cosines; // (N, 1, s)
-  private final INDArray sines; // (N, 1, s)
-  private final INDArray rotateHalf; // (s, s)
+  private final Nd4jTensor cosines; // (N, 1, s)
+  private final Nd4jTensor sines; // (N, 1, s)
+  private final Nd4jTensor rotateHalf; // (s, s)
 
   Nd4jRotary(
       TransformerConfig config,
@@ -54,10 +53,10 @@ final class Nd4jRotary {
   }
 
   /** Rotates (N, heads · s) in place. */
-  void rotate(INDArray x, boolean inverse) {
+  void rotate(Nd4jTensor x, boolean inverse) {
     long rows = x.size(0);
     long heads = x.size(1) / size;
-    INDArray dense = buffers.take("rotary.dense", x.shape());
+    Nd4jTensor dense = buffers.take("rotary.dense", x.shape());
     ops.copy(x, dense);
     ops.matmul(
         buffers.take("rotary.dense", rows * heads, size),
@@ -66,11 +65,10 @@ final class Nd4jRotary {
         inverse ? -1 : 1,
         false,
         buffers.take("rotary.rotated", rows * heads, size));
-    INDArray straight = buffers.take("rotary.dense", rows, heads, size);
-    INDArray rotated = buffers.take("rotary.rotated", rows, heads, size);
+    Nd4jTensor straight = buffers.take("rotary.dense", rows, heads, size);
+    Nd4jTensor rotated = buffers.take("rotary.rotated", rows, heads, size);
     ops.multiply(straight, cosines, straight);
     ops.multiply(rotated, sines, rotated);
-    ops.add(straight, rotated, straight);
-    ops.copy(dense, x);
+    ops.add(dense, rotated.reshape(x.shape()), x);
   }
 }

@@ -1,29 +1,23 @@
 package io.tributary.training.backend.nd4j;
 
-import java.util.HashMap;
-import java.util.Map;
+import java.nio.FloatBuffer;
 import java.util.function.ObjIntConsumer;
 import org.bytedeco.javacpp.FloatPointer;
-import org.bytedeco.javacpp.IntPointer;
-import org.bytedeco.javacpp.Pointer;
+import org.bytedeco.javacpp.LongPointer;
 import org.nd4j.linalg.api.buffer.DataType;
-import org.nd4j.linalg.api.concurrency.AffinityManager.Location;
-import org.nd4j.linalg.api.ndarray.INDArray;
-import org.nd4j.linalg.factory.Nd4j;
 
-/**
- * Every copy between the host and the device, counted.
- *
- * <p>On a GPU an array has a side on the host too, and ND4J copies the whole buffer to the side
- * that is read next. So each array here is dense, begins its buffer, and is written on one side
- * only. On a CPU both sides are the same memory.
- */
+/** Every copy between the host and the device, counted. Each moves only its tensor's own values. */
 final class Transfers {
+  /** How many values pass through the host's native memory at once. */
+  private static final int CHUNK = 1 << 20;
+
+  private final Device device;
   private final Buffers buffers;
-  private final Map<Float, INDArray> constants = new HashMap<>();
+  private final FloatPointer staging = new FloatPointer(CHUNK);
   private long count;
 
-  Transfers(Buffers buffers) {
+  Transfers(Device device, Buffers buffers) {
+    this.device = device;
     this.buffers = buffers;
   }
 
@@ -32,52 +26,77 @@ final class Transfers {
     return count;
   }
 
-  /** The array that an upload of this name and shape writes. */
-  INDArray destination(String name, long... shape) {
-    return buffers.take("upload." + name, shape);
-  }
-
-  /** The first values in this shape, valid until the name is used again. Never to be written. */
-  INDArray upload(String name, float[] values, long... shape) {
-    INDArray array = destination(name, shape);
-    new FloatPointer(onHost(array)).position(0).put(values, 0, (int) array.length());
-    Nd4j.getAffinityManager().tagLocation(array, Location.HOST);
+  /** The first values in this shape, valid until the name is used again. */
+  Nd4jTensor upload(String name, float[] values, long... shape) {
+    Nd4jTensor array = buffers.take("upload." + name, shape);
+    upload(values, array);
     return array;
   }
 
-  /** The same for a vector of indices. */
-  INDArray upload(String name, int[] indices) {
-    INDArray array = buffers.take("indices." + name, DataType.INT32, indices.length);
-    new IntPointer(onHost(array)).position(0).put(indices, 0, indices.length);
-    Nd4j.getAffinityManager().tagLocation(array, Location.HOST);
+  /** Fills a dense tensor with the first values. */
+  void upload(float[] values, Nd4jTensor into) {
+    inChunks(
+        into, (chunk, first) -> device.upload(staging.put(values, first, chunk.rows()), chunk));
+  }
+
+  /** A vector of integers, valid until the name is used again. */
+  Nd4jTensor upload(String name, long[] values) {
+    count++;
+    Nd4jTensor array = buffers.take("integers." + name, DataType.INT64, values.length);
+    try (LongPointer host = new LongPointer(values)) {
+      device.upload(host, array);
+    }
     return array;
   }
 
-  /** A number on the device. It is uploaded once, where a Java number would be with each call. */
-  INDArray constant(double value) {
-    return constants.computeIfAbsent(
-        (float) value, number -> upload("constant " + number, new float[] {number}, 1));
+  /** Consecutive numbers in this shape, valid until the name is used again. */
+  Nd4jTensor range(String name, int first, int rows, int columns) {
+    float[] values = new float[rows * columns];
+    for (int i = 0; i < values.length; i++) {
+      values[i] = (float) first + i;
+    }
+    return upload(name, values, rows, columns);
   }
 
-  /** Reads all values of an array of {@link Buffers}. */
-  void download(INDArray array, float[] into) {
-    new FloatPointer(onHost(array)).position(0).get(into, 0, (int) array.length());
+  /** Reads a dense tensor. */
+  float[] download(Nd4jTensor array) {
+    float[] values = new float[Math.toIntExact(array.length())];
+    download(array, values);
+    return values;
+  }
+
+  void download(Nd4jTensor array, float[] into) {
+    inChunks(
+        array,
+        (chunk, first) -> {
+          device.download(chunk, staging);
+          staging.get(into, first, chunk.rows());
+        });
   }
 
   /** The same row by row, for a matrix that may be too large for the heap. */
-  void download(INDArray matrix, ObjIntConsumer<float[]> eachRow) {
-    FloatPointer host = new FloatPointer(onHost(matrix));
-    float[] values = new float[(int) matrix.size(1)];
-    for (int row = 0; row < matrix.size(0); row++) {
-      host.position((long) row * values.length).get(values);
-      eachRow.accept(values, row);
+  void download(Nd4jTensor matrix, ObjIntConsumer<float[]> eachRow) {
+    float[] values = new float[matrix.columns()];
+    int step = Math.max(1, CHUNK / values.length);
+    for (int first = 0; first < matrix.rows(); first += step) {
+      FloatBuffer block =
+          FloatBuffer.wrap(download(matrix.rows(first, Math.min(step, matrix.rows() - first))));
+      for (int row = first; block.hasRemaining(); row++) {
+        block.get(values);
+        eachRow.accept(values, row);
+      }
     }
   }
 
-  private Pointer onHost(INDArray array) {
+  private void inChunks(Nd4jTensor array, ObjIntConsumer<Nd4jTensor> copy) {
     count++;
-    Nd4j.getExecutioner().commit(); // an operation may still be using the array
-    Nd4j.getAffinityManager().ensureLocation(array, Location.HOST);
-    return array.data().pointer();
+    Nd4jTensor flat = array.reshape(array.length());
+    for (long first = 0; first < flat.rows(); first += CHUNK) {
+      copy.accept(flat.slice(0, first, Math.min(CHUNK, flat.rows() - first)), (int) first);
+    }
+  }
+
+  void close() {
+    staging.close();
   }
 }

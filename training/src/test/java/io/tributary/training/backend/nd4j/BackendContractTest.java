@@ -12,6 +12,7 @@ import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.tensor.TensorSpec;
 import io.tributary.training.backend.BackendCases;
 import io.tributary.training.backend.BackendKind;
+import io.tributary.training.backend.Tensor;
 import io.tributary.training.engine.DecodingEngine;
 import io.tributary.training.engine.Precision;
 import io.tributary.training.engine.TokenBatch;
@@ -23,8 +24,11 @@ import io.tributary.training.pretrained.TinyCheckpoints;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
+import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
@@ -77,7 +81,7 @@ class BackendContractTest {
             .as(name)
             .isLessThan(ROUNDING);
       }
-      called.addAll(backend.ops.called());
+      called.addAll(backend.ops.kernels.called());
     }
   }
 
@@ -94,7 +98,7 @@ class BackendContractTest {
         .as("lab/cuda/operations.tsv must list them, and lab/cuda/check-operations must pass")
         .containsExactlyInAnyOrderElementsOf(
             Files.readAllLines(Path.of("../lab/cuda/operations.tsv")).stream()
-                .filter(line -> !line.startsWith("#"))
+                .filter(line -> !line.startsWith("#") && !line.contains("HALF")) // only on a GPU
                 .map(line -> line.substring(0, line.indexOf('\t', line.indexOf('\t') + 1)))
                 .toList());
   }
@@ -114,7 +118,7 @@ class BackendContractTest {
                 cases.model("bert", FULL, ", objective: regression"))) {
           assertAgrees(
               config,
-              new Nd4jBackend(config, true, /* maxTemporary= */ 300),
+              new Nd4jBackend(config, true, device -> TensorCores.NONE, /* maxTemporary= */ 300),
               new TreeSet<>(),
               batch(config, 1),
               batch(config, 32, 32),
@@ -154,6 +158,37 @@ class BackendContractTest {
         assertThat(nd4j.lossAndGradient(weights, batch, found)).isCloseTo(loss, within(loss / 1e4));
         assertThat(difference(found, expected)).isLessThan(1e-3);
       }
+    }
+  }
+
+  @Test
+  void scoresOnTheDeviceAreThoseOfTheLogitsAndOfEqualOnesTheFirstIsTheAnswer() {
+    Random random = new Random(4);
+    int[] targets = random.ints(77, 0, 5).toArray();
+    float[] values = new float[5 * targets.length];
+    for (int i = 0; i < values.length; i++) {
+      values[i] = 500 + random.nextInt(3);
+    }
+    try (Nd4jBackend backend = new Nd4jBackend(cases.model("llama", LORA, ""), false)) {
+      Tensor logits = backend.scratch("logits", targets.length, 5);
+      backend.write(values, logits);
+      List<Boolean> seen = new ArrayList<>();
+
+      backend.score(
+          logits,
+          targets,
+          (row, loss, right) -> {
+            List<Double> odds =
+                IntStream.range(0, 5).mapToObj(i -> Math.exp(values[5 * row + i])).toList();
+            assertThat(loss)
+                .isCloseTo(
+                    Math.log(odds.stream().reduce(0.0, Double::sum) / odds.get(targets[row])),
+                    within(ROUNDING));
+            assertThat(right).isEqualTo(odds.indexOf(Collections.max(odds)) == targets[row]);
+            seen.add(right);
+          });
+
+      assertThat(seen).hasSameSizeAs(targets).contains(true, false);
     }
   }
 

@@ -36,10 +36,11 @@ class TransfersTest {
     TokenBatch batch = BackendCases.batch(config, 40, 3, 17);
     try (FineTuningEngine engine = new FineTuningEngine(config, backend, kept)) {
       assertThat(engine.lossAndGradient(weights, batch, new float[weights.length])).isPositive();
-      Counts before = new Counts(backend.transfers.count(), backend.ops.count());
+      Counts before = new Counts(backend.transfers.count(), backend.ops.kernels.count());
       assertThat(engine.lossAndGradient(weights, batch, new float[weights.length])).isPositive();
       return new Counts(
-          backend.transfers.count() - before.transfers, backend.ops.count() - before.operations);
+          backend.transfers.count() - before.transfers,
+          backend.ops.kernels.count() - before.operations);
     }
   }
 
