@@ -166,12 +166,12 @@ public final class PretrainedEngines implements LanguageModelEngine.Factory, Aut
         LOG.warn("engine=dl4j by engine: auto, because {}", e.getMessage());
       }
     }
+    LanguageModelEngine engine =
+        ModelEngines.dl4j(model, batchSize, forTraining, precision, backend);
     if (model.base() != null) {
       LOG.info(
           "fine-tuning with backend={} ({})", backend, ModelEngines.describe(backend, precision));
     }
-    LanguageModelEngine engine =
-        ModelEngines.dl4j(model, batchSize, forTraining, precision, backend);
     if (engine instanceof FineTuningEngine tuned && tuned.recomputes()) {
       LOG.info(
           "the activations do not fit into memory, so each step computes them again (gradient checkpointing)");
