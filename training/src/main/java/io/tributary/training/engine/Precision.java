@@ -19,17 +19,21 @@ public enum Precision {
    * Factors are rounded, and sums are float32; emulated where the processor has no instructions for
    * it.
    */
-  BFLOAT16;
+  BFLOAT16,
+  /** On the CPU, training multiplies with frozen weights in 8-bit integers, in both passes. */
+  INT8,
+  /** What {@code auto} means for a job that began before int8 existed. No file can state it. */
+  AUTO_WITHOUT_INT8;
 
   /** The one of this name, in the value of a key or option. */
   public static Precision of(String key, String word) {
     return Stream.of(values())
-        .filter(each -> each.toString().equals(word))
+        .filter(each -> each != AUTO_WITHOUT_INT8 && each.toString().equals(word))
         .findFirst()
         .orElseThrow(
             () ->
                 new IllegalArgumentException(
-                    key + " is " + word + " but must be auto, float32 or bfloat16"));
+                    key + " is " + word + " but must be auto, float32, bfloat16 or int8"));
   }
 
   @Override

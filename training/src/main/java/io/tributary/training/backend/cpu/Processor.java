@@ -39,8 +39,8 @@ public final class Processor {
 
   private static boolean rounds(Precision precision, int width) {
     return switch (precision) {
-      case AUTO -> width >= WORTH_ROUNDING && hasBfloat16();
-      case FLOAT32 -> false;
+      case AUTO, AUTO_WITHOUT_INT8 -> width >= WORTH_ROUNDING && hasBfloat16();
+      case FLOAT32, INT8 -> false;
       case BFLOAT16 -> true;
     };
   }

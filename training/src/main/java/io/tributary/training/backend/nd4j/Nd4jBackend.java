@@ -102,7 +102,7 @@ public final class Nd4jBackend implements Backend {
   private static TensorCores tensorCores(Device device, Precision precision, int width) {
     boolean exact =
         precision == Precision.FLOAT32
-            || (precision == Precision.AUTO && width < MIN_ROUNDED_WIDTH);
+            || (precision != Precision.BFLOAT16 && width < MIN_ROUNDED_WIDTH);
     return exact ? TensorCores.NONE : TensorCoreTrial.passed(device);
   }
 
@@ -113,7 +113,7 @@ public final class Nd4jBackend implements Backend {
     try {
       TensorCores cores = tensorCores(device, precision, MIN_ROUNDED_WIDTH);
       return cores
-          + (cores != TensorCores.NONE && precision == Precision.AUTO
+          + (cores != TensorCores.NONE && precision != Precision.BFLOAT16
               ? " from a model width of " + MIN_ROUNDED_WIDTH
               : "");
     } finally {
