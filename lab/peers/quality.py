@@ -55,6 +55,8 @@ class Row:
         self.failed = False
         settings = json.dumps([str(options.tributary.resolve()), options.job], sort_keys=True)
         self.ours = f"{options.label}-{hashlib.sha256(settings.encode()).hexdigest()[:8]}"
+        if options.precision != "auto":
+            self.ours += f"-{options.precision}"
 
     def tributary(self, folder: Path, words: str) -> Json:
         """Runs the program, and returns the seconds that it took."""
@@ -73,7 +75,8 @@ class Row:
         if keys:
             draft = importlib.import_module("yaml").safe_load((folder / "job.yaml").read_text("utf-8"))
             (folder / "job.yaml").write_text(json.dumps(overlaid(draft, keys)))
-        return self.tributary(folder, f"simulate --job job.yaml --data sites --partition by-file --out run --seed {seed} --workers {workers}")
+        settings = f"--seed {seed} --workers {workers} --precision {self.options.precision}"
+        return self.tributary(folder, f"simulate --job job.yaml --data sites --partition by-file --out run {settings}")
 
     def trained(self, sites: Sequence[str], seed: int, folder: Path) -> Json:
         seconds = self.simulate(sites, self.options.job, self.options.cores, seed, folder)
@@ -151,6 +154,7 @@ def main() -> None:
     parser.add_argument("--columns", nargs="+", choices=COLUMNS, default=list(COLUMNS))
     parser.add_argument("--seeds", type=int, nargs="+", default=[1, 2, 3])
     parser.add_argument("--job", type=json.loads, default={}, help="keys to lay over each draft, as JSON; null removes one")
+    parser.add_argument("--precision", default="auto", help="as simulate's; the peers and the scores stay in float32")
     parser.add_argument("--validation", action="store_true", help="show validation scores in place of test scores, to choose settings")
     parser.add_argument("--cached", action="store_true", help="measure nothing, and show what --work has")
     parser.add_argument("--tributary", type=Path, default=Path(__file__).resolve().parents[2] / "tributary")
