@@ -1,0 +1,107 @@
+package io.tributary.common.history;
+
+import io.tributary.common.config.Checks;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.AnalysisRules;
+import io.tributary.common.store.Json;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+
+/** A model's origin, and each job that has trained it, oldest first. */
+public record ModelHistory(Origin origin, List<TrainingJob> jobs) {
+  public ModelHistory {
+    Checks.required("origin", origin);
+    Checks.required("jobs", jobs);
+    jobs = List.copyOf(jobs);
+  }
+
+  /** Returns the history of weights that no job has trained yet. */
+  public static ModelHistory of(Origin origin) {
+    return new ModelHistory(origin, List.of());
+  }
+
+  /** Whether a job gives a model. Statistics and all analyses but trees give a result instead. */
+  public static boolean isKeptFor(JobSpec job) {
+    return !job.asksStatistics()
+        && (job.analysis() == null || job.analysis().method() == AnalysisRules.Method.TREES);
+  }
+
+  /** Returns all that a job's settings tell, for a coordinator that keeps no history. */
+  public static ModelHistory statedBy(JobSpec job, int rounds) {
+    Origin origin = job.model().base() == null ? Origin.SCRATCH : Origin.of(job.model().base());
+    ModelHistory start =
+        of(job.model().initialWeights() == null ? origin : origin.atBest(Origin.Kind.UNKNOWN));
+    return trains(job)
+        ? start.then(TrainingJob.of(job, null, false).at(rounds, null, null))
+        : start;
+  }
+
+  /** Whether a job changes its model. One that only evaluates is no part of a history. */
+  public static boolean trains(JobSpec job) {
+    return job.rounds() > 0 || Exchanges.areIn(job);
+  }
+
+  /** Returns the history after one more job. */
+  public ModelHistory then(TrainingJob job) {
+    return new ModelHistory(
+        origin,
+        Stream.concat(jobs.stream().filter(earlier -> !earlier.didNothing()), Stream.of(job))
+            .toList());
+  }
+
+  /** Returns the history of these weights on top of a base. A job that both list counts once. */
+  public ModelHistory over(ModelHistory base) {
+    Stream<TrainingJob> onlyInBase =
+        base.jobs.stream().filter(job -> jobs.stream().noneMatch(job::isSameRun));
+    return new ModelHistory(
+        origin.atBest(base.origin.kind()), Stream.concat(onlyInBase, jobs.stream()).toList());
+  }
+
+  /** Returns the history after another program has changed the weights. */
+  public ModelHistory changedOutside() {
+    return new ModelHistory(
+        origin.atBest(jobs.isEmpty() ? Origin.Kind.OUTSIDE : Origin.Kind.CHANGED), jobs);
+  }
+
+  public ModelHistory withEachJob(UnaryOperator<TrainingJob> change) {
+    return new ModelHistory(origin, jobs.stream().map(change).toList());
+  }
+
+  public ModelHistory withoutSiteNames() {
+    return withEachJob(TrainingJob::withoutSiteNames);
+  }
+
+  /** Leaves out the scores too, from which a site could work out those of the others. */
+  public ModelHistory forSites() {
+    return withoutSiteNames().withEachJob(job -> job.at(job.rounds(), job.sites(), null));
+  }
+
+  public Optional<TrainingJob> lastJob() {
+    return jobs.stream().reduce((earlier, later) -> later);
+  }
+
+  public ModelPrivacy privacy() {
+    return ModelPrivacy.of(origin, jobs);
+  }
+
+  /** Describes it for a terminal. Names come from files, so control characters are replaced. */
+  public List<String> lines() {
+    List<String> lines = new ArrayList<>(List.of("base: " + origin.text()));
+    jobs.forEach(job -> lines.add("trained by " + job.text()));
+    lines.add(privacy().line());
+    return lines.stream().map(line -> OneLine.of(line, Integer.MAX_VALUE)).toList();
+  }
+
+  /** Returns its JSON keys, with the privacy that follows, so that no reader has to compose it. */
+  public Map<String, Object> fields() {
+    Map<String, Object> fields = Json.fields(this);
+    fields.put("privacy", Json.fields(privacy()));
+    return fields;
+  }
+}

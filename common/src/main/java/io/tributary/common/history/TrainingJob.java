@@ -1,0 +1,150 @@
+package io.tributary.common.history;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import io.tributary.common.config.Checks;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.job.JobSpec;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One job in a model's history. What is null is unknown or withheld.
+ *
+ * @param run tells jobs of the same name apart
+ * @param rounds that are in the model
+ */
+@JsonInclude(JsonInclude.Include.NON_NULL)
+public record TrainingJob(
+    String name,
+    @Nullable String run,
+    boolean simulated,
+    int rounds,
+    @Nullable Sites sites,
+    Noise noise,
+    @Nullable DpSgd dpSgd,
+    boolean secureAggregation,
+    @Nullable Evaluation evaluation) {
+
+  /** The noise that Tributary added. It cannot check what a user's own trainer adds. */
+  public enum Noise {
+    @JsonProperty("none")
+    NONE,
+    @JsonProperty("dp-sgd")
+    DP_SGD,
+    @JsonProperty("unknown")
+    UNKNOWN
+  }
+
+  /**
+   * The sites whose updates are in the model.
+   *
+   * @param rounds of each, by name
+   */
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  public record Sites(int count, int inEveryRound, @Nullable SortedMap<String, Integer> rounds) {}
+
+  /**
+   * The scores of the model as this job left it.
+   *
+   * @param sites whose validation data they cover; 0 for a simulation's test set
+   */
+  public record Evaluation(int sites, long examples, Map<String, Double> scores) {
+    public Evaluation {
+      Checks.required("scores", scores);
+      scores.forEach(Checks::required);
+    }
+  }
+
+  public TrainingJob {
+    Checks.required("name", name);
+    Checks.atLeast("rounds", rounds, 0);
+    Checks.required("noise", noise);
+    if ((noise == Noise.DP_SGD) != (dpSgd != null)) {
+      throw new IllegalArgumentException("dpSgd must be stated exactly if noise is dp-sgd");
+    }
+  }
+
+  /** Returns what a job's settings say, before any round. */
+  public static TrainingJob of(JobSpec job, @Nullable String run, boolean simulated) {
+    boolean noisy = job.protectsRecords();
+    return new TrainingJob(
+        job.name(),
+        run,
+        simulated,
+        0,
+        null,
+        noisy ? Noise.DP_SGD : Noise.NONE,
+        noisy ? DpSgd.of(job) : null,
+        job.masksUpdates() && !simulated,
+        null);
+  }
+
+  /** Returns the job at one of its checkpoints. */
+  public TrainingJob at(int round, @Nullable Sites trainedBy, @Nullable Evaluation scored) {
+    return new TrainingJob(
+        name, run, simulated, round, trainedBy, noise, dpSgd, secureAggregation, scored);
+  }
+
+  /** Notes a restore, which matters only to a private job. */
+  public TrainingJob with(DpSgd.Interruption interruption) {
+    return dpSgd == null
+        ? this
+        : Kinds.with(this, "dp-sgd", Kinds.with(dpSgd, "interruption", interruption));
+  }
+
+  /** Returns how far a restore found it, if one did. */
+  public Optional<DpSgd.Interruption> interruption() {
+    return Optional.ofNullable(dpSgd).map(DpSgd::interruption);
+  }
+
+  TrainingJob withoutSiteNames() {
+    return sites == null
+        ? this
+        : at(rounds, new Sites(sites.count, sites.inEveryRound, null), evaluation);
+  }
+
+  /** Whether it is known to have neither changed the model nor spent any of its epsilon. */
+  boolean didNothing() {
+    return rounds == 0 && sites != null && sites.count == 0 && interruption().isEmpty();
+  }
+
+  boolean isSameRun(TrainingJob other) {
+    return run == null ? equals(other) : run.equals(other.run);
+  }
+
+  /** Describes it in one line, without the names of sites. */
+  public String text() {
+    return "job %s: %s, %s, %s%s%s"
+        .formatted(
+            name,
+            count(rounds, "round"),
+            sitesText(),
+            dpSgd != null
+                ? "DP-SGD with " + DpSgd.text(dpSgd.epsilon(), dpSgd.delta())
+                : noise == Noise.NONE ? "no DP-SGD" : "privacy unknown",
+            secureAggregation ? ", secure aggregation" : "",
+            interruption()
+                .map(
+                    lost ->
+                        "; a restore stopped it, with "
+                            + count(lost.releasedRounds(), "round")
+                            + " counted as spent")
+                .orElse(""));
+  }
+
+  private String sitesText() {
+    String site = simulated ? "simulated site" : "site";
+    if (sites == null) {
+      return site + "s unknown";
+    }
+    return count(sites.count, site)
+        + (sites.inEveryRound < sites.count ? " (" + sites.inEveryRound + " in every round)" : "");
+  }
+
+  private static String count(int number, String noun) {
+    return number + " " + noun + (number == 1 ? "" : "s");
+  }
+}
