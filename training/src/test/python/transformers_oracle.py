@@ -11,11 +11,13 @@ from typing import Any
 
 import torch
 import transformers as hf
+from huggingface_hub import ModelCard
 from peft import PeftModel
 from safetensors.torch import load_file
 from torch.nn import functional
 
 BOUND = 1e-3
+MAX_RELOADED_BYTES = 20_000_000
 PER_TOKEN: dict[str, Any] = {
     "causal-lm": hf.AutoModelForCausalLM,
     "masked-lm": hf.AutoModelForMaskedLM,
@@ -98,6 +100,20 @@ class Case:
             assert exported(text["text"]).input_ids == original(text["text"]).input_ids == text["ids"], self.source
         assert exported.chat_template == original.chat_template
 
+    def check_card(self, export: Path) -> None:
+        """The hub's reader takes its metadata, and its code loads the model that we have trained."""
+        card = ModelCard.load(export / "README.md")
+        assert card.data.library_name == ("peft" if export.name == "adapter" else "transformers")
+        assert card.data.pipeline_tag in hf.pipelines.get_supported_tasks()
+        assert card.data.base_model or export.name == "adapter"
+        assert [(each.metric_type, each.metric_value) for each in card.data.eval_results] == [("loss", 1e-5)]
+        assert "1 round, 1 site" in card.text and "north" not in card.content
+        (code,) = re.findall(r"(?s)```python\n(.*?)```", card.text)
+        if (self.directory / "merged/model.safetensors").stat().st_size < MAX_RELOADED_BYTES:
+            made: dict[str, Any] = {}
+            exec(code.replace(f'path = "{export.name}"', f"path = {str(export)!r}"), made)
+            self.require_logits(made["model"], f"the card of {export.name}")
+
     def check_merged(self) -> None:
         model, loading = self.auto.from_pretrained(self.directory / "merged", output_loading_info=True)
         assert not any(loading.values()), loading
@@ -141,6 +157,8 @@ if __name__ == "__main__":
     for case in map(Case, map(Path, sys.argv[1:])):
         case.check_tokens()
         case.check_merged()
+        case.check_card(case.directory / "merged")
         if (case.directory / "adapter").exists():
             case.check_adapter(case.directory / "adapter")
+            case.check_card(case.directory / "adapter")
         print(f"{case.directory.name} holds")

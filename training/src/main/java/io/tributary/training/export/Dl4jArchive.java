@@ -7,8 +7,15 @@ import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.NewTarget;
 import io.tributary.training.export.ModelExport.Plan;
 import io.tributary.training.recurrent.RecurrentNetwork;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
+import java.util.zip.ZipOutputStream;
 
 /**
  * DL4J's own zip of a recurrent model. Only what is made of DL4J's own layers can be read without
@@ -52,7 +59,27 @@ final class Dl4jArchive implements Plan {
   }
 
   @Override
-  public void write(float[] weights, Path out) throws IOException {
-    NewTarget.file(out, stream -> RecurrentNetwork.write(config, weights, stream));
+  public void write(float[] weights, Map<String, String> metadata, Path out) throws IOException {
+    ByteArrayOutputStream network = new ByteArrayOutputStream();
+    RecurrentNetwork.write(config, weights, network);
+    NewTarget.file(out, withEntries(network, metadata)::writeTo);
+  }
+
+  /** DL4J ignores the entries that it does not know. */
+  private static ByteArrayOutputStream withEntries(
+      ByteArrayOutputStream zip, Map<String, String> texts) throws IOException {
+    ByteArrayOutputStream longer = new ByteArrayOutputStream();
+    try (ZipInputStream in = new ZipInputStream(new ByteArrayInputStream(zip.toByteArray()));
+        ZipOutputStream out = new ZipOutputStream(longer)) {
+      for (ZipEntry entry = in.getNextEntry(); entry != null; entry = in.getNextEntry()) {
+        out.putNextEntry(new ZipEntry(entry.getName()));
+        in.transferTo(out);
+      }
+      for (Map.Entry<String, String> text : texts.entrySet()) {
+        out.putNextEntry(new ZipEntry(text.getKey()));
+        out.write(text.getValue().getBytes(StandardCharsets.UTF_8));
+      }
+    }
+    return longer;
   }
 }

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /** A GGUF file for llama.cpp: a language model of the kind of Llama, Qwen2 or Qwen3. */
@@ -84,7 +85,7 @@ final class GgufModel implements Plan {
   }
 
   @Override
-  public void write(float[] weights, Path out) throws IOException {
+  public void write(float[] weights, Map<String, String> metadata, Path out) throws IOException {
     if (config.base() == null) {
       NewTarget.file(
           out,
@@ -92,6 +93,7 @@ final class GgufModel implements Plan {
               write(
                   HuggingFaceDirectory.tensors(Twin.LLAMA, config, weights),
                   config.contextLength(),
+                  metadata,
                   stream));
       return;
     }
@@ -99,16 +101,22 @@ final class GgufModel implements Plan {
       NewTarget.file(
           out,
           stream ->
-              write(new TunedTensors(base, config, weights).merged(), base.positions(), stream));
+              write(
+                  new TunedTensors(base, config, weights).merged(),
+                  base.positions(),
+                  metadata,
+                  stream));
     }
   }
 
-  private void write(List<ExportTensor> huggingFace, int positions, OutputStream out)
+  private void write(
+      List<ExportTensor> huggingFace, int positions, Map<String, String> metadata, OutputStream out)
       throws IOException {
     List<ExportTensor> tensors =
         vocabulary.fitted(GgufTensors.of(config, huggingFace, architecture.equals(LLAMA)));
     GgufHeader header = new GgufHeader();
     describeModel(header, tensors.get(0).rows(), positions);
+    metadata.forEach(header::text);
     vocabulary.describe(header);
     tensors.forEach(tensor -> header.tensor(tensor, typeOf(tensor)));
     out.write(header.bytes());

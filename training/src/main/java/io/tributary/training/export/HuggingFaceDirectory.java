@@ -85,7 +85,7 @@ final class HuggingFaceDirectory implements Plan {
   }
 
   @Override
-  public void write(float[] weights, Path out) throws IOException {
+  public void write(float[] weights, Map<String, String> metadata, Path out) throws IOException {
     NewTarget.directory(out, directory -> fill(directory, weights));
   }
 

@@ -1,18 +1,29 @@
 package io.tributary.training.export;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.history.Histories;
+import io.tributary.common.history.HistoryFile;
+import io.tributary.common.history.ModelHistory;
 import io.tributary.common.model.LoraMerge;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDescription;
+import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
+import io.tributary.common.store.DurableFiles;
+import io.tributary.common.store.Json;
 import io.tributary.common.store.NewTarget;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Takes a model out of this program: into files that Hugging Face's libraries, llama.cpp or DL4J
@@ -44,8 +55,16 @@ public final class ModelExport {
 
   private final ModelConfig config;
   private final Plan plan;
+  private final @Nullable Provenance provenance;
+
+  private record Provenance(String name, ModelHistory history) {}
 
   private ModelExport(ModelConfig config, Plan plan) {
+    this(config, plan, null);
+  }
+
+  private ModelExport(ModelConfig config, Plan plan, @Nullable Provenance provenance) {
+    this.provenance = provenance;
     this.config = config;
     this.plan = plan;
   }
@@ -112,6 +131,20 @@ public final class ModelExport {
         config, new TunedDirectory(config, classes, type, format == Format.PEFT));
   }
 
+  /**
+   * Returns the same export with a model's history in it, and for Hugging Face with a model card.
+   *
+   * @param nameSites whether sites are named, and not only counted
+   */
+  public ModelExport withHistoryOf(ModelDirectory model, boolean nameSites) {
+    ModelHistory history = Histories.of(model);
+    return new ModelExport(
+        config,
+        plan,
+        new Provenance(
+            model.description().run(), nameSites ? history : history.withoutSiteNames()));
+  }
+
   private static boolean adapted(ModelConfig config) {
     return config instanceof TransformerConfig transformer
         && config.base() == null
@@ -140,8 +173,42 @@ public final class ModelExport {
    * @throws UserErrorException when a value does not fit into the type
    */
   public void write(float[] weights, Path out) throws IOException {
-    plan.write(
-        adapted(config) ? LoraMerge.merge((TransformerConfig) config, weights) : weights, out);
+    float[] merged =
+        adapted(config) ? LoraMerge.merge((TransformerConfig) config, weights) : weights;
+    if (provenance == null) {
+      plan.write(merged, Map.of(), out);
+    } else if (plan.directory()) {
+      NewTarget.directory(
+          out,
+          unfinished -> {
+            plan.write(merged, Map.of(), unfinished);
+            addCard(provenance, unfinished, out);
+          });
+    } else {
+      plan.write(
+          merged,
+          Map.of(
+              "tributary.history", Json.of(new HistoryFile(null, provenance.history()).fields())),
+          out);
+    }
+  }
+
+  private void addCard(Provenance of, Path directory, Path out) throws IOException {
+    boolean adapter = Files.exists(directory.resolve("adapter_config.json"));
+    JsonNode settings =
+        Json.MAPPER.readTree(
+            directory.resolve(adapter ? "base_config.json" : "config.json").toFile());
+    ModelCard card =
+        new ModelCard(
+            of.name(),
+            (TransformerConfig) config,
+            adapter,
+            of.history(),
+            String.valueOf(out.getFileName()));
+    DurableFiles.write(
+        directory.resolve(ModelCard.FILE),
+        card.text(settings.at("/architectures/0").asText()).getBytes(StandardCharsets.UTF_8));
+    new HistoryFile(Histories.digestOfExport(directory), of.history()).writeInto(directory);
   }
 
   /** An export that is known to be possible. */
@@ -153,7 +220,8 @@ public final class ModelExport {
      * Writes it, whole or not at all.
      *
      * @param weights flat vector in layout order, without adapters
+     * @param metadata texts by key, which a single file holds inside
      */
-    void write(float[] weights, Path out) throws IOException;
+    void write(float[] weights, Map<String, String> metadata, Path out) throws IOException;
   }
 }

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -50,7 +51,7 @@ final class OnnxModel implements ModelExport.Plan {
   }
 
   @Override
-  public void write(float[] weights, Path out) throws IOException {
+  public void write(float[] weights, Map<String, String> metadata, Path out) throws IOException {
     graph.clear();
     for (TensorSpec tensor : model.layout().tensors()) {
       var unusedName =
@@ -110,24 +111,23 @@ final class OnnxModel implements ModelExport.Plan {
     String answer = label.categorical() ? "probabilities" : "prediction";
     Collections.addAll(graph, 1, message(1, x, 2, answer, 4, "Identity"), 2, "tributary");
     port(12, answer, List.of(label.categorical() ? label.values().size() : 1));
-    NewTarget.file(
-        out,
+    ByteString file =
         message(
-                1,
-                8,
-                2,
-                "tributary",
-                7,
-                message(graph.toArray()),
-                8,
-                message(2, OPSET),
-                14,
-                message(
-                    1,
-                    "tributary.model",
-                    2,
-                    ByteString.copyFrom(ConfigReader.toCanonicalJson(model))))
-            ::writeTo);
+            1,
+            8,
+            2,
+            "tributary",
+            7,
+            message(graph.toArray()),
+            8,
+            message(2, OPSET),
+            14,
+            message(
+                1, "tributary.model", 2, ByteString.copyFrom(ConfigReader.toCanonicalJson(model))));
+    for (Map.Entry<String, String> entry : metadata.entrySet()) {
+      file = file.concat(message(14, message(1, entry.getKey(), 2, entry.getValue())));
+    }
+    NewTarget.file(out, file::writeTo);
   }
 
   private String flat(String pictures) {

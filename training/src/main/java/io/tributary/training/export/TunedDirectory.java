@@ -56,7 +56,7 @@ record TunedDirectory(
   }
 
   @Override
-  public void write(float[] weights, Path out) throws IOException {
+  public void write(float[] weights, Map<String, String> metadata, Path out) throws IOException {
     if (config.base().architecture() != null) {
       NewTarget.directory(out, directory -> ArchitectureDirectory.write(this, weights, directory));
       return;

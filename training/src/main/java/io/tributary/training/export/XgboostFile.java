@@ -8,6 +8,7 @@ import io.tributary.common.model.ModelConfig;
 import io.tributary.common.store.NewTarget;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Map;
 
 /** The export of boosted trees. Only the weights tell which analysis a model is. */
 final class XgboostFile implements ModelExport.Plan {
@@ -31,11 +32,11 @@ final class XgboostFile implements ModelExport.Plan {
   }
 
   @Override
-  public void write(float[] weights, Path out) throws IOException {
+  public void write(float[] weights, Map<String, String> metadata, Path out) throws IOException {
     if (!(AnalysisState.of(weights).model().orElse(null) instanceof Ensemble trees)) {
       throw noTrees();
     }
-    byte[] json = new XgboostJson(trees).bytes();
+    byte[] json = new XgboostJson(trees).bytes(metadata);
     NewTarget.file(out, file -> file.write(json));
   }
 }

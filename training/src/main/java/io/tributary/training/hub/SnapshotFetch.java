@@ -1,5 +1,6 @@
 package io.tributary.training.hub;
 
+import io.tributary.common.history.HistoryFile;
 import io.tributary.common.model.BaseModel;
 import io.tributary.training.natives.PlatformSupport;
 import java.io.IOException;
@@ -71,6 +72,7 @@ final class SnapshotFetch {
     if (ModelFiles.usable(cache.snapshot(commit))) {
       return;
     }
+    obtain(commit, HistoryFile.NAME); // before the weights, which make the snapshot usable
     Optional<RemoteFile> whole = repository.describe(commit, ModelFiles.WEIGHTS);
     if (whole.isPresent()) {
       downloadWeights(List.of(whole.get()), 0);

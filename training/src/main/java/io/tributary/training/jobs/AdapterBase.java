@@ -3,6 +3,8 @@ package io.tributary.training.jobs;
 import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.history.Histories;
+import io.tributary.common.history.ModelHistory;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.ScratchDirectory;
@@ -131,6 +133,22 @@ final class AdapterBase {
               .formatted(job.from(), OneLine.of(e)),
           e);
     }
+  }
+
+  /** Returns the history of the merged model, if we have trained any part of it. */
+  Optional<ModelHistory> history() {
+    Optional<ModelHistory> history =
+        Files.exists(base.resolve(ModelDirectory.DESCRIPTION_FILE))
+            ? Optional.of(Histories.of(new ModelDirectory(base)))
+            : Histories.ofExport(base);
+    for (int i = adapters.size() - 1; i >= 0; i--) {
+      Optional<ModelHistory> below = history;
+      history =
+          Histories.ofExport(directories.get(i))
+              .map(own -> below.map(own::over).orElse(own))
+              .or(() -> below.map(ModelHistory::changedOutside));
+    }
+    return history;
   }
 
   private String fingerprint() throws IOException {

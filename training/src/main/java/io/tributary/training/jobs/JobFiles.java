@@ -4,6 +4,8 @@ import io.tributary.common.base.KnownFallbacks;
 import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.history.Histories;
+import io.tributary.common.history.ModelHistory;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.model.ModelDirectory;
@@ -145,15 +147,26 @@ public final class JobFiles {
     Snapshot snapshot = fetch(job.from(), job.revision());
     return AdapterConfig.isIn(snapshot.directory())
         ? fromAdapter(job, snapshot.directory(), snapshot.commit(), List.of())
-        : TorchImport.of(
-            snapshot.directory(), job.from(), snapshot.commit(), job.classes(), job.head());
+        : fromWholeModel(job, snapshot.directory(), snapshot.commit());
+  }
+
+  private static BaseImport fromWholeModel(
+      UnresolvedJob job, Path directory, @Nullable String commit) {
+    return withHistory(
+        TorchImport.of(directory, job.from(), commit, job.classes(), job.head()),
+        Histories.ofExport(directory));
+  }
+
+  private static BaseImport withHistory(BaseImport base, Optional<ModelHistory> history) {
+    history.ifPresent(known -> Histories.keepForBase(base.model().base(), known));
+    return base;
   }
 
   private static BaseImport fromAdapter(
       UnresolvedJob job, Path adapter, @Nullable String commit, List<Path> places) {
     AdapterBase base = new AdapterBase(adapter, places, JobFiles::fetch);
     progress.accept("merging " + job.from() + " into its base");
-    return base.merged(job, commit);
+    return withHistory(base.merged(job, commit), base.history());
   }
 
   private static void requireSupported(Path snapshot) {
@@ -195,7 +208,9 @@ public final class JobFiles {
     }
     ModelDirectory ours = ModelDirectory.at(directory);
     if (Files.exists(ours.path().resolve(ModelDirectory.DESCRIPTION_FILE))) {
-      return MergedBase.of(ours, job.from(), job.classes(), job.head());
+      return withHistory(
+          MergedBase.of(ours, job.from(), job.classes(), job.head()),
+          Optional.of(Histories.of(ours)));
     } else if (AdapterConfig.isIn(directory)) {
       return fromAdapter(
           job, directory, null, List.of(directory.resolve(".."), ofJob, Path.of("")));
@@ -208,6 +223,6 @@ public final class JobFiles {
           "model.from is the directory %s, which holds no whole model: name one with config.json and safetensors, a PEFT adapter, or a model of Tributary's"
               .formatted(directory));
     }
-    return TorchImport.of(directory, job.from(), null, job.classes(), job.head());
+    return fromWholeModel(job, directory, null);
   }
 }

@@ -2,6 +2,9 @@ package io.tributary.training.pretrained;
 
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.history.Histories;
+import io.tributary.common.history.HistoryFile;
+import io.tributary.common.history.ModelHistory;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.ModelDescription;
@@ -81,20 +84,38 @@ public record CheckpointImport(Path from, String name, String revision) {
                       ? base.model().contextLength()
                       : ImportChoices.contextOf(options, base.model().contextLength()))
               .build();
-      NewModelDirectory.write(
-          out,
-          RUN + name,
-          0,
-          model,
-          InitialWeights.create(model.layout(), options.seed()),
-          Map.of(),
-          base.classes());
+      Optional<ModelHistory> history = Histories.ofExport(from);
+      String digest =
+          NewModelDirectory.write(
+              out,
+              RUN + name,
+              0,
+              model,
+              InitialWeights.create(model.layout(), options.seed()),
+              Map.of(),
+              base.classes());
+      keep(history, digest, out);
       return model.layout().tensors().stream()
           .map(TensorSpec::name)
           .filter(tensor -> !model.isInBase(tensor) && !tensor.contains(".lora."))
           .toList();
     } catch (IllegalArgumentException e) {
       throw UserErrorException.usage(name + ": " + e.getMessage(), e);
+    }
+  }
+
+  /** Writes the flat import of this checkpoint, and returns its digest. */
+  public String writeFlat(Path out, PretrainedModel flat) throws IOException {
+    Optional<ModelHistory> history = Histories.ofExport(from);
+    String digest = flat.write(out);
+    keep(history, digest, out);
+    return digest;
+  }
+
+  private static void keep(Optional<ModelHistory> history, String digest, Path out)
+      throws IOException {
+    if (history.isPresent()) {
+      new HistoryFile(digest, history.get()).writeInto(out);
     }
   }
 

@@ -1,8 +1,15 @@
 package io.tributary.training.jobs;
 
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.history.HistoryFile;
+import io.tributary.common.history.ModelHistory;
+import io.tributary.common.history.Origin;
+import io.tributary.common.history.TrainingJob;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.ModelDescription;
+import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
 import io.tributary.common.store.Json;
@@ -24,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -62,17 +70,34 @@ final class OracleCase {
     Files.writeString(Files.createDirectory(out).resolve("case.json"), Json.of(answers(out)));
     ModelDescription model =
         ModelDescription.of("a", 1, "0".repeat(64), config).naming(job.data().classes());
+    ModelDirectory described = withHistory(model, out);
     ModelExport merged =
         ModelExport.plan(model, ModelExport.Format.SAFETENSORS, WeightType.F32, out);
-    merged.write(weights, out.resolve("merged"));
+    merged.withHistoryOf(described, false).write(weights, out.resolve("merged"));
     if (config.tuning().kind() == TuningRules.Kind.LORA) {
       ModelExport adapter = ModelExport.plan(model, ModelExport.Format.PEFT, WeightType.F32, out);
-      adapter.write(weights, out.resolve("adapter"));
+      adapter.withHistoryOf(described, false).write(weights, out.resolve("adapter"));
       adapter.write(gradient, out.resolve("gradient"));
     } else {
       merged.write(gradient, out.resolve("gradient"));
       merged.write(new float[weights.length], out.resolve("zero"));
     }
+  }
+
+  private ModelDirectory withHistory(ModelDescription model, Path out) throws IOException {
+    Files.write(out.resolve(ModelDirectory.DESCRIPTION_FILE), ConfigReader.toCanonicalJson(model));
+    TrainingJob trained =
+        TrainingJob.of(Kinds.with(job, "name", model.run()), null, false)
+            .at(
+                1,
+                new TrainingJob.Sites(1, 1, new TreeMap<>(Map.of("north", 1))),
+                new TrainingJob.Evaluation(1, 9, Map.of("loss", 1e-5)));
+    new HistoryFile(
+            model.digest(),
+            ModelHistory.of(new Origin(Origin.Kind.OUTSIDE, "owner/base", "0".repeat(40)))
+                .then(trained))
+        .writeInto(out);
+    return new ModelDirectory(out);
   }
 
   private Map<String, Object> answers(Path out) {

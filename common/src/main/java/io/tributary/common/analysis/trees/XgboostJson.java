@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -47,13 +48,14 @@ public final class XgboostJson {
   }
 
   /** The file. */
-  public byte[] bytes() throws IOException {
+  public byte[] bytes(Map<String, String> attributes) throws IOException {
     ObjectNode root = StateCodec.JSON.createObjectNode();
     root.putArray("version").add(1).add(7).add(0);
     ObjectNode learner = root.putObject("learner");
     learner
         .putObject("attributes")
         .put("outcome_values", StateCodec.JSON.writeValueAsString(model.classes()));
+    attributes.forEach(learner.withObjectProperty("attributes")::put);
     learner.putPOJO("feature_names", features).putArray("feature_types");
     describeObjective(learner);
     ObjectNode booster =
