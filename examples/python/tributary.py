@@ -815,10 +815,11 @@ class Run:
     rounds: a dict for each round, from 0. by_site: a dict for each site and round. records: all that the
     coordinator wrote down. digest: SHA-256 of the model. model: the trainer's own, trained (of `simulate`).
     statistics: a dict for each column, of `objective: statistics`. updates: a dict for each round and selected site.
-    job: the job as a dict, with its defaults.
+    job: the job as a dict, with its defaults. model_history: the model's origin, its jobs and its privacy.
     """
 
     job: "dict | None" = None
+    model_history: "dict | None" = None
 
     def __init__(self, records, own, digest, fetch):
         self.records, self.digest, self.model, self._fetch = records, digest, None, fetch
@@ -1080,6 +1081,7 @@ class Federation:
         run.summary = summary
         with contextlib.suppress(Error):  # an older coordinator does not tell
             run.job = self._ask("GET", "jobs", job, "spec")
+            run.model_history = self._ask("GET", "jobs", job, "history") or None
         return run
 
 
@@ -1480,6 +1482,8 @@ class _Simulation:
         stated = json.loads((self.out / "simulation.json").read_bytes())
         run.job, run._parameters = stated["job"], {key: stated[key] for key in ("select",) if key in stated}
         run._description = (models / "model.json").read_bytes()
+        with contextlib.suppress(FileNotFoundError):  # statistics have none, and an older program writes none
+            run.model_history = json.loads((models / "tributary_history.json").read_bytes())
         if summary.get("testLoss") is not None and run.job.get("evaluate", {}).get("on") != "test":
             tested = _scores({"loss": summary["testLoss"], "scores": summary.get("testScores") or {}})
             run._kept().update({f"test_{name}": value for name, value in tested.items()})

@@ -107,6 +107,8 @@ def _save_weights(run: Any, weights: dict[str, Any], folder: Path) -> None:
     if run.model is None and description:  # one of Tributary's own models, for `tributary model export`
         (model := folder / "tributary-model").mkdir()
         (model / "model.json").write_bytes(description)
+        if history := getattr(run, "model_history", None):
+            (model / "tributary_history.json").write_text(json.dumps(history))
         (model / f"{run.digest}.f32").write_bytes(run._fetch()[0])
 
 

@@ -49,6 +49,7 @@ class PageAccessTest extends ExampleFederation {
       GET /v1/rounds: auditor viewer
       GET /v1/sites: auditor viewer
       GET /v1/jobs/NAME: auditor viewer
+      GET /v1/jobs/NAME/history: auditor viewer
       GET /v1/jobs/NAME/result: auditor viewer
       GET /v1/jobs/NAME/tensors: auditor viewer
       GET /v1/jobs/NAME/rounds/N: auditor viewer

@@ -13,6 +13,8 @@ import io.tributary.common.base.Submission;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.history.Histories;
+import io.tributary.common.history.HistoryFile;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.BaseModel;
@@ -48,6 +50,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
@@ -67,6 +70,7 @@ public final class AdminClient implements JobReader {
   private static final int MAX_UPLOAD_QUESTIONS = 200;
   private static final String FORBIDDEN = " (status 403)";
   private static final String NO_FALLBACKS = "the coordinator keeps no fallbacks";
+  private static final String NO_HISTORIES = "the coordinator keeps no histories";
   private static final byte[] NOTHING = {};
 
   private final Path home; // on another machine: the person's directory
@@ -127,6 +131,7 @@ public final class AdminClient implements JobReader {
   public JobView submit(JobSpec job, List<JobSpec> fallbacks, LongConsumer uploaded) {
     if (job.model().base() != null) {
       upload(job.model().base(), uploaded);
+      Histories.ofBase(job.model().base()).ifPresent(this::upload);
     }
     Submission submission = new Submission(job, fallbacks);
     return new RepeatedSubmission(SUBMISSION_PATIENCE, Duration.ofSeconds(1))
@@ -196,6 +201,19 @@ public final class AdminClient implements JobReader {
             + " does not arrive whole: check the coordinator's disk, and submit the job again");
   }
 
+  private void upload(HistoryFile ofBase) {
+    try {
+      post("/v1/histories", ofBase.bytes());
+    } catch (UserErrorException e) {
+      if (!e.getMessage().equals(NO_HISTORIES)) {
+        throw e;
+      }
+      LoggerFactory.getLogger(AdminClient.class)
+          .warn(
+              "The coordinator is of an older release, so the model will lack the history of its base.");
+    }
+  }
+
   private void sendFrom(long first, BaseModel base, LongConsumer uploaded) {
     Path file = BaseFiles.locate(base);
     try (InputStream in = Files.newInputStream(file)) {
@@ -227,6 +245,18 @@ public final class AdminClient implements JobReader {
   public JobSpec spec(String name) {
     byte[] json = get(path(name) + "/spec").toString().getBytes(StandardCharsets.UTF_8);
     return ConfigReader.readJson(json, JobSpec.class, "job " + name);
+  }
+
+  @Override
+  public Map<String, Object> history(String name) {
+    try {
+      return Json.fields(get(path(name) + "/history"));
+    } catch (UserErrorException e) {
+      if (e.getMessage().equals(NO_HISTORIES)) {
+        return Map.of();
+      }
+      throw e;
+    }
   }
 
   @Override
@@ -271,7 +301,7 @@ public final class AdminClient implements JobReader {
   @Override
   public JobView fetch(String name, Path out, BiConsumer<Long, Long> progress) throws IOException {
     return new JobFetch(() -> job(name), this::model, progress)
-        .into(out, spec(name), () -> result(name));
+        .into(out, spec(name), () -> result(name), () -> history(name));
   }
 
   private ModelSource model(JobView job) {
@@ -423,6 +453,8 @@ public final class AdminClient implements JobReader {
           "the coordinator must upgrade Tributary: it can neither send nor delete a job's files");
     } else if (code == 404 && path.matches("/v1/jobs/[^/]+/fallbacks")) {
       return failed(NO_FALLBACKS);
+    } else if (code == 404 && path.matches("/v1/(histories|jobs/[^/]+/history)")) {
+      return failed(NO_HISTORIES);
     } else if (code == 400 && message.contains("unknown key ")) { // this version has read the job
       return failed("the coordinator must upgrade Tributary, for it answers: " + message);
     }

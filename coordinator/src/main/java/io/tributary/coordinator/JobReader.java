@@ -10,6 +10,7 @@ import io.tributary.coordinator.store.CoordinatorHome;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BiConsumer;
 
 /** Where one may ask about a home's jobs, whether a coordinator runs in it or not. */
@@ -31,6 +32,14 @@ public interface JobReader {
   /** One job as it was submitted. */
   JobSpec spec(String name);
 
+  /**
+   * The history and the privacy of a job's model, with the keys of docs/reference/model-history.md.
+   * It is empty for a job without a model, and from an older coordinator.
+   */
+  default Map<String, Object> history(String name) {
+    return Map.of();
+  }
+
   /** The result of a completed analysis. */
   default JobResult result(String name) {
     return JobResults.of(job(name).job());
@@ -46,6 +55,6 @@ public interface JobReader {
    */
   default JobView fetch(String name, Path out, BiConsumer<Long, Long> progress) throws IOException {
     return new JobFetch(() -> job(name), StoredModel::new, progress)
-        .into(out, spec(name), () -> result(name));
+        .into(out, spec(name), () -> result(name), () -> history(name));
   }
 }

@@ -36,6 +36,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,7 +64,7 @@ public final class RestoreGuard {
   private final Instant accepted;
 
   /** A verified statement, and whether the ledger has it. */
-  private record Shown(String run, String what, Instant signedAt, boolean known) {}
+  private record Shown(String run, int round, String what, Instant signedAt, boolean known) {}
 
   RestoreGuard(Path home, Ledger ledger, StatementVerifier verifier, Audit audit)
       throws IOException {
@@ -112,6 +113,9 @@ public final class RestoreGuard {
 
   /** Why the coordinator must stop, if a site's evidence says so; that is written down. */
   Optional<UserErrorException> objection(Caller caller) {
+    if (accepted.isAfter(Instant.MIN)) {
+      Successors.noteLateEvidence(home, lastRounds(caller.evidence()));
+    }
     return lost(caller.evidence())
         .map(
             lost -> {
@@ -145,13 +149,20 @@ public final class RestoreGuard {
             .formatted(holder, lost.what(), lost.run(), lost.signedAt()));
   }
 
+  private Stream<Shown> shown(Evidence evidence) {
+    return Stream.concat(
+        evidence.getEntriesList().stream().flatMap(this::entry),
+        evidence.getReceiptsList().stream().flatMap(this::receipt));
+  }
+
+  /** By run, the last round that a site knows of. */
+  private Map<String, Integer> lastRounds(Evidence evidence) {
+    return shown(evidence).collect(Collectors.toMap(Shown::run, Shown::round, Math::max));
+  }
+
   /** The oldest statement that this home should have, and lacks. */
   private Optional<Shown> lost(Evidence evidence) {
-    List<Shown> shown =
-        Stream.concat(
-                evidence.getEntriesList().stream().flatMap(this::entry),
-                evidence.getReceiptsList().stream().flatMap(this::receipt))
-            .toList();
+    List<Shown> shown = shown(evidence).toList();
     Instant agreed =
         shown.stream()
             .filter(Shown::known)
@@ -189,7 +200,12 @@ public final class RestoreGuard {
         verifier.entry(statement);
       }
       return Stream.of(
-          new Shown(entry.runId(), "log entry " + entry.sequence(), entry.publishedAt(), known));
+          new Shown(
+              entry.runId(),
+              entry.sequence(),
+              "log entry " + entry.sequence(),
+              entry.publishedAt(),
+              known));
     } catch (StatementException e) {
       return Stream.empty(); // a site's word alone stops no coordinator
     }
@@ -200,11 +216,13 @@ public final class RestoreGuard {
       Receipt receipt = StatementBodies.receipt(statement.getBody());
       TaskId task = receipt.task();
       if (ledger.upload(task.runId(), task.round(), receipt.site()).isPresent()) {
-        return Stream.of(new Shown(task.runId(), "a receipt", receipt.committedAt(), true));
+        return Stream.of(
+            new Shown(task.runId(), task.round(), "a receipt", receipt.committedAt(), true));
       }
       return Stream.of(
           new Shown(
               task.runId(),
+              task.round(),
               "a receipt for round " + task.round(),
               verifier.receipt(statement).committedAt(),
               false));
@@ -228,7 +246,8 @@ public final class RestoreGuard {
    * Does as {@link #accept(CoordinatorConfig, Clock)}, and queues a new job for the remaining
    * rounds of each stopped one.
    *
-   * @return the names of the new jobs, by those of the stopped ones
+   * @return the names of the new jobs, by those of the stopped ones; an empty name for a private
+   *     job that has no epsilon left
    */
   public static Map<String, String> acceptAndResubmit(CoordinatorConfig config, Clock clock) {
     return accept(config, clock, true);
@@ -279,10 +298,10 @@ public final class RestoreGuard {
     Map<String, String> successors = new LinkedHashMap<>();
     names.forEach(name -> successors.put(name, ""));
     if (resubmit) { // in the order of the queue, and before a kill could leave them stopped
-      Successors next = new Successors(home, ledger, audit, lost.signedAt());
+      Successors next = new Successors(home, ledger, audit, lost.signedAt(), lastRounds(kept()));
       ledger.jobs().stream()
           .filter(unfinished::contains)
-          .forEach(job -> successors.put(job.name(), next.queue(job, now)));
+          .forEach(job -> successors.put(job.name(), next.queue(job, now).orElse("")));
     }
     unfinished.forEach(
         job ->
@@ -290,9 +309,9 @@ public final class RestoreGuard {
                 job.runId(),
                 JobState.STOPPED,
                 "the coordinator was restored from a backup"
-                    + (resubmit
-                        ? "; job " + successors.get(job.name()) + " takes its place"
-                        : "")));
+                    + (successors.get(job.name()).isEmpty()
+                        ? ""
+                        : "; job " + successors.get(job.name()) + " takes its place")));
     DurableFiles.writeOwnerOnly(
         acceptedFile,
         (now.isAfter(lost.signedAt()) ? now : lost.signedAt())

@@ -29,7 +29,7 @@ final class CoordinatorRestoreCommand extends Verb {
   @Option(
       names = "--resubmit",
       description =
-          "Queue a job NAME-restored for each stopped one, which trains the remaining rounds from the backup's checkpoint. Sites treat it as a new job for approval and privacy budget.")
+          "Queue a job NAME-restored for each stopped one, which trains the remaining rounds from the backup's checkpoint. Sites approve it anew. A private job gets the epsilon that is left.")
   private boolean resubmit;
 
   @Override
@@ -40,10 +40,16 @@ final class CoordinatorRestoreCommand extends Verb {
       RestoreGuard.acceptAndResubmit(coordinator, Clock.systemUTC())
           .forEach(
               (job, next) ->
-                  out().printf("Job %s is stopped, and job %s takes its place.%n", job, next));
+                  out()
+                      .printf(
+                          "Job %s is stopped, and %s.%n",
+                          job,
+                          next.isEmpty()
+                              ? "none takes its place, because its epsilon is spent. If it was completed, its model is in the sites' finished/"
+                              : "job " + next + " takes its place"));
       out()
           .println(
-              "Where a job was paused or had too few sites, its successor waits for `tributary job resume`.");
+              "Where a job was paused, had too few sites, or may have spent an unknown epsilon, its successor waits for `tributary job resume`.");
     } else {
       stopped = RestoreGuard.accept(coordinator, Clock.systemUTC());
     }

@@ -11,6 +11,8 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
+import io.tributary.common.history.HistoryFile;
+import io.tributary.common.history.ModelHistory;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.page.ReportOrigin;
@@ -87,7 +89,9 @@ final class JobCommand extends Noun {
               : Optional.empty();
       Optional<String> warning =
           completed ? new BestRound(spec, status.history()).notConverged() : Optional.empty();
+      Optional<ModelHistory> history = history(spec, status);
       Map<String, Object> json = Json.fields(answer);
+      history.ifPresent(known -> json.put("modelHistory", known.fields()));
       result.ifPresent(found -> json.put(AnalysisReport.KEY, found.analysis()));
       warning.ifPresent(why -> json.put("warning", why));
       return output.print(
@@ -96,10 +100,13 @@ final class JobCommand extends Noun {
             text.accept(out, spec);
             result.ifPresent(found -> out.printf("%n%s%n", OneLine.ofEach(found.text())));
             warning.ifPresent(why -> out.println("warning: " + why));
+            history.ifPresent(
+                known -> {
+                  out.println();
+                  known.lines().forEach(out::println);
+                });
             if (spec.protectsRecords()) {
-              out.printf(
-                  "%nprivate: epsilon %s, delta %s%n%s%n",
-                  spec.privacy().epsilon(), spec.privacy().delta(), BestRound.PRIVATE);
+              out.println(BestRound.PRIVATE);
             }
           });
     }
@@ -113,6 +120,14 @@ final class JobCommand extends Noun {
             JobTexts.details(out, job, spec.objective());
             JobTexts.contributors(out, job, spec);
           });
+    }
+
+    private Optional<ModelHistory> history(JobSpec spec, JobStatus status) {
+      return ModelHistory.isKeptFor(spec)
+          ? HistoryFile.of(jobs().history(status.job()))
+              .map(HistoryFile::history)
+              .or(() -> Optional.of(ModelHistory.statedBy(spec, status.round())))
+          : Optional.empty();
     }
 
     private static void study(PrintWriter out, JobSpec job) {
@@ -344,7 +359,7 @@ final class JobCommand extends Noun {
   /** {@code job stop}. */
   @Command(
       name = "stop",
-      description = "End a job for good. Its newest model stays.",
+      description = "End a job for good. Its newest model stays, or with keep: best its best.",
       footer = {"", "Example:", "  tributary job stop first-job --config coordinator.yaml"})
   static final class Stop extends OneJob {
     @Override

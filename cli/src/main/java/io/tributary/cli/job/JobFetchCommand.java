@@ -88,13 +88,18 @@ final class JobFetchCommand extends JobCommand.OneJob {
               : "warning: no round was completed, so this job has not trained the model at all.");
       return;
     }
-    if (JobViews.state(job) != ShownState.COMPLETED) {
+    if (JobViews.state(job) == ShownState.STOPPED
+        && spec.keep() == JobSpec.Keep.BEST
+        && new ModelDirectory(directory).description().round() < job.round()) {
+      text.println(
+          "The job was stopped after round " + job.round() + ", and this is its best checkpoint.");
+    } else if (JobViews.state(job) != ShownState.COMPLETED) {
       text.println(
           "The job is "
               + JobViews.stateName(job)
               + ", so this is its newest checkpoint."
-              + (spec.keep() == JobSpec.Keep.BEST
-                  ? " It may not be the best: only a completed job follows keep: best."
+              + (spec.keep() == JobSpec.Keep.BEST && JobViews.state(job) != ShownState.STOPPED
+                  ? " It may not be the best: only a completed or stopped job follows keep: best."
                   : ""));
     }
     if (!Files.exists(directory.resolve(ModelDirectory.DESCRIPTION_FILE))) {

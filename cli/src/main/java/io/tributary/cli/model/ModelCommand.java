@@ -7,15 +7,19 @@ import io.tributary.cli.Verb;
 import io.tributary.cli.options.NewOutput;
 import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.history.Histories;
+import io.tributary.common.history.ModelHistory;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.LoraMerge;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
+import io.tributary.common.store.Json;
 import io.tributary.training.jobs.MergedBase;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -69,11 +73,16 @@ final class ModelCommand extends Noun {
           report == null,
           "--report is for an analysis: `tributary job report` writes that of a trained model");
       ModelView view = ModelView.of(model.description());
+      ModelHistory history = Histories.of(model);
+      Map<String, Object> json = Json.fields(view);
+      json.put("modelHistory", history.fields());
       return output.print(
-          view,
+          json,
           out -> {
             view.printTensors(out);
             view.printSummary(out);
+            out.println();
+            history.lines().forEach(out::println);
           });
     }
   }

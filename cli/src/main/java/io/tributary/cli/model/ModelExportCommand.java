@@ -3,6 +3,7 @@ package io.tributary.cli.model;
 import io.tributary.cli.Output;
 import io.tributary.cli.Verb;
 import io.tributary.cli.options.NewOutput;
+import io.tributary.common.history.Histories;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
@@ -74,6 +75,11 @@ final class ModelExportCommand extends Verb {
       description = "The model's tokenizer.json. Default: the one beside the model.")
   private Path tokenizer;
 
+  @Option(
+      names = "--name-sites",
+      description = "Name the sites in the model card and the history. Default: count them only.")
+  private boolean nameSites;
+
   /** What is printed: digest of the weights, bytes of all files, seconds without the start. */
   private record Exported(
       String out,
@@ -95,7 +101,8 @@ final class ModelExportCommand extends Verb {
     ModelDescription description = model.description();
     Path beside = directory.resolve(PretrainedModel.TOKENIZER_FILE);
     ModelExport export =
-        ModelExport.plan(description, format, type, tokenizer == null ? beside : tokenizer);
+        ModelExport.plan(description, format, type, tokenizer == null ? beside : tokenizer)
+            .withHistoryOf(named, nameSites);
     long bytes = write(export, model, description);
     Path modelfile =
         format == ModelExport.Format.GGUF
@@ -117,6 +124,13 @@ final class ModelExportCommand extends Verb {
               format == ModelExport.Format.PEFT
                   ? "note: the adapter was trained on a 4-bit base: for the same answers, load the base with BitsAndBytesConfig(load_in_4bit=True, bnb_4bit_quant_type=\"nf4\", bnb_4bit_use_double_quant=True)"
                   : "warning: the adapter was trained on a 4-bit base but is merged into the base as it is stored, so the answers differ somewhat: --format peft keeps them");
+    }
+    if (nameSites
+        && Histories.of(named).jobs().stream()
+            .anyMatch(job -> job.sites() == null || job.sites().rounds() == null)) {
+      err()
+          .println(
+              "note: this copy of the model does not know the names of all its sites. The one from `tributary job fetch` knows those of its coordinator");
     }
     if (format == ModelExport.Format.PEFT) {
       noteMissingBase(description.config().base());

@@ -134,7 +134,7 @@ final class ModelImportCommand extends Verb {
 
   private int flat(CheckpointImport checkpoint, ImportOptions options) {
     PretrainedModel model = PretrainedImport.read(checkpoint.from(), options);
-    var unusedDigest = NewOutput.write(out, () -> model.write(out));
+    NewOutput.write(out, () -> checkpoint.writeFlat(out, model));
     if (head == null && contextLength == null) {
       keepWhole(checkpoint, model);
     }

@@ -1,6 +1,8 @@
 package io.tributary.cli.options;
 
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.history.Histories;
+import io.tributary.common.history.HistoryFile;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDescription;
@@ -50,7 +52,7 @@ public final class NewOutput {
   }
 
   /**
-   * Makes a model directory out of another one, whose tokenizer comes along.
+   * Makes a model directory out of another one, whose tokenizer and history come along.
    *
    * @param from description of the other model, which lies in {@code source}
    */
@@ -67,6 +69,7 @@ public final class NewOutput {
                     ModelDirectory.write(model.unsealedFile("new"), weights);
                     String digest = model.seal(model.unsealedFile("new"), weights.length);
                     new ModelDirectory(source).copyTokenizerTo(model);
+                    new HistoryFile(digest, Histories.of(source, from)).writeInto(unfinished);
                     if (config.base() != null) {
                       BaseFiles.place(BaseFiles.locate(config.base()), unfinished);
                     }

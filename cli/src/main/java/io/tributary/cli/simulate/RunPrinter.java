@@ -101,6 +101,10 @@ final class RunPrinter implements RunListener {
         .backend()
         .ifPresent(
             backend -> lines.add("The steps were computed by the back end " + backend + "."));
+    outcome
+        .history()
+        .filter(known -> known.jobs().size() > 1 || outcome.options().job().protectsRecords())
+        .ifPresent(known -> lines.addAll(known.lines()));
     SimulationOptions options = outcome.options();
     if (options.job().analysis() != null) {
       lines.add(

@@ -1,6 +1,7 @@
 package io.tributary.cli.worker;
 
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.history.HistoryFile;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
@@ -51,7 +52,8 @@ final class Exports {
     ModelDescription description = models.description();
     List<Path> files = new ArrayList<>(List.of(models.weightsFile(description.digest())));
     Stream.concat(
-            Stream.of(ModelDirectory.DESCRIPTION_FILE, ModelDirectory.TOKENIZER_FILE),
+            Stream.of(
+                ModelDirectory.DESCRIPTION_FILE, HistoryFile.NAME, ModelDirectory.TOKENIZER_FILE),
             ModelDirectory.TOKENIZER_SETTINGS.stream())
         .map(models.path()::resolve)
         .filter(Files::exists)

@@ -4,6 +4,7 @@ import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.HeadState;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
+import io.tributary.common.job.internal.ShownState;
 import io.tributary.coordinator.round.HeldOutLoss;
 import java.util.HashSet;
 import java.util.List;
@@ -118,6 +119,22 @@ public final class BestRound {
   public Optional<RoundRecord> kept(boolean completed) {
     return Optional.ofNullable(
         completed && job.keep() == JobSpec.Keep.BEST && best != null ? best : latest);
+  }
+
+  /**
+   * The record of the model that a stopped job keeps in place of its newest, if any. Round 0 is the
+   * best only once a later round was evaluated.
+   */
+  public Optional<RoundRecord> afterStop() {
+    return Optional.ofNullable(best)
+        .filter(any -> job.keep() == JobSpec.Keep.BEST && scored.round() > 0);
+  }
+
+  /** The record of the model that a job in this state gives. */
+  public Optional<RoundRecord> keptIn(ShownState state) {
+    return afterStop()
+        .filter(any -> state == ShownState.STOPPED)
+        .or(() -> kept(state == ShownState.COMPLETED));
   }
 
   /** Why no further round is needed; null if one is. */

@@ -65,9 +65,11 @@ final class JobReporter {
         head.map(model -> new ModelRow(model.round(), model.digest(), Optional.empty()))
             .or(() -> context.ledger().head(context.runId()));
     boolean completed = state == ShownState.COMPLETED;
-    Optional<RoundRecord> kept = history.best().kept(completed);
+    Optional<RoundRecord> kept = history.best().keptIn(state);
+    boolean chosen =
+        completed || (state == ShownState.STOPPED && history.best().afterStop().isPresent());
     Optional<RoundRecord.HeldOut> heldOut =
-        kept.filter(record -> completed || JobRounds.describes(record, context.job(), published))
+        kept.filter(record -> chosen || JobRounds.describes(record, context.job(), published))
             .map(RoundRecord::heldOut);
     return new JobSummary(
         context.job().name(),
@@ -76,7 +78,7 @@ final class JobReporter {
         JobRounds.done(context.ledger(), context.job(), published),
         history.initialLoss(),
         heldOut.map(RoundRecord.HeldOut::loss).orElse(null),
-        kept.filter(any -> completed)
+        kept.filter(any -> chosen)
             .map(RoundRecord::modelDigest)
             .or(() -> published.map(ModelRow::digest))
             .orElse(null),

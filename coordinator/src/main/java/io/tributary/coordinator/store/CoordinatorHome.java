@@ -32,6 +32,7 @@ import org.slf4j.LoggerFactory;
  *     /runs/NAME/     one job's files, see {@link JobDirectory}
  *     /ejected/NAME   see {@link EjectedSites}
  *     /imported/NAME/ models that jobs may start from, see {@link ImportedModels}
+ *     /histories/     see {@link StoredHistories}
  * </pre>
  */
 public final class CoordinatorHome implements AutoCloseable {

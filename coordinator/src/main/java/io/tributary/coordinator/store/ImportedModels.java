@@ -3,6 +3,9 @@ package io.tributary.coordinator.store;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
+import io.tributary.common.history.Histories;
+import io.tributary.common.history.HistoryFile;
+import io.tributary.common.history.ModelHistory;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.InitialWeights;
@@ -128,10 +131,14 @@ public final class ImportedModels {
   }
 
   private Optional<ModelDirectory> lookFor(JobSpec job) {
+    return kept(job).or(() -> keptFromJob(job.model().initialWeights()));
+  }
+
+  /** The model of a job's {@code model.initial-weights} under {@code imported/}. Writes nothing. */
+  public Optional<ModelDirectory> kept(JobSpec job) {
     String digest = job.model().initialWeights();
     return among(List.of(new UploadedWeights(home).directory(job)), digest)
-        .or(() -> among(directories(directory), digest))
-        .or(() -> keptFromJob(digest));
+        .or(() -> among(directories(directory), digest));
   }
 
   private ModelDirectory find(JobSpec job) {
@@ -170,7 +177,8 @@ public final class ImportedModels {
     ModelDescription description = head.description();
     Path kept = keptAs(description);
     try {
-      NewModelDirectory.keep(kept, head);
+      ModelHistory history = Histories.of(head);
+      new HistoryFile(NewModelDirectory.keep(kept, head), history).writeInto(kept);
       return new ModelDirectory(kept);
     } catch (IOException e) {
       throw new UserErrorException(

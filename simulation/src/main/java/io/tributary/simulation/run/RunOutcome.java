@@ -2,6 +2,8 @@ package io.tributary.simulation.run;
 
 import io.tributary.client.scoring.ModelComparison;
 import io.tributary.common.analysis.report.AnalysisReport;
+import io.tributary.common.history.HistoryFile;
+import io.tributary.common.history.ModelHistory;
 import io.tributary.common.job.Scores;
 import io.tributary.common.page.ReportOrigin;
 import io.tributary.common.page.Sheet;
@@ -51,6 +53,7 @@ public record RunOutcome(
       json.put("partition", "column:" + siteColumn);
     }
     backend().ifPresent(backend -> json.put("backend", backend));
+    history().ifPresent(known -> json.put("modelHistory", known.fields()));
     if (comparison != null) {
       json.put("comparison", comparison.fields());
     }
@@ -66,6 +69,12 @@ public record RunOutcome(
     }
     analysis().ifPresent(report -> json.put(AnalysisReport.KEY, report.result()));
     return json;
+  }
+
+  /** The history of its model, in which the sites are only counted. */
+  public Optional<ModelHistory> history() {
+    return HistoryFile.read(model.resolve(HistoryFile.NAME))
+        .map(file -> file.history().withoutSiteNames());
   }
 
   /** What computed a model with a base: cpu, nd4j or pytorch. */

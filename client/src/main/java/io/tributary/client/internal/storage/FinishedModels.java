@@ -13,6 +13,8 @@ import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.history.HistoryFile;
+import io.tributary.common.history.ModelHistory;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.BaseModel;
@@ -163,6 +165,20 @@ public final class FinishedModels {
     }
   }
 
+  /** A history that is missing or unreadable must not cost the site its model. */
+  private static ModelHistory history(Wanted known, int round) {
+    try {
+      if (!known.model.getHistoryJson().isEmpty()) {
+        return HistoryFile.parse(
+                known.model.getHistoryJson().toByteArray(), "the coordinator's message")
+            .history();
+      }
+    } catch (UserErrorException e) {
+      LOG.warn("run={} the model's history is not kept: {}", known.model.getRunId(), OneLine.of(e));
+    }
+    return ModelHistory.statedBy(known.job, round);
+  }
+
   /** Does what can be done now, and says whether that was all. */
   private boolean advance(String run, Wanted known, FinishedModel message, Consumer<Envelope> send)
       throws IOException {
@@ -251,6 +267,9 @@ public final class FinishedModels {
       description =
           ModelDescription.of(
               known.job.name(), round, directory.seal(unsealed, own.get().length), config);
+    }
+    if (ModelHistory.isKeptFor(known.job)) {
+      new HistoryFile(description.digest(), history(known, round)).writeInto(directory.path());
     }
     directory.describe(description.naming(known.job.data().classes()));
     LOG.info(

@@ -8,6 +8,7 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.history.HistoryFile;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.TaskJobs;
 import io.tributary.common.model.BaseModel;
@@ -23,12 +24,14 @@ import io.tributary.coordinator.Jobs;
 import io.tributary.coordinator.SiteView;
 import io.tributary.coordinator.internal.housekeeping.JobEraser;
 import io.tributary.coordinator.internal.scheduling.Sites;
+import io.tributary.coordinator.internal.views.JobHistories;
 import io.tributary.coordinator.internal.views.JobResults;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.store.HomeBases;
 import io.tributary.coordinator.store.StoredFallbacks;
+import io.tributary.coordinator.store.StoredHistories;
 import io.tributary.coordinator.store.UploadedWeights;
 import java.io.IOException;
 import java.io.InputStream;
@@ -58,6 +61,7 @@ import java.util.function.Function;
  * GET  /v1/jobs/NAME           {@link JobDetails}
  * GET  /v1/jobs/NAME/spec      the job itself, as canonical JSON; /yaml: as the text of a file
  * GET  /v1/jobs/NAME/fallbacks  the job with its fallbacks, as a {@link Submission}
+ * GET  /v1/jobs/NAME/history   the {@link HistoryFile} of its model
  * GET  /v1/jobs/NAME/rounds/N   some records from the N-th on; none after the last
  * GET  /v1/jobs/NAME/result    {@link JobResult} of a completed analysis
  * GET  /v1/jobs/NAME/tensors    names and shapes; /weights/N: the model from byte N on, in Base64
@@ -67,6 +71,7 @@ import java.util.function.Function;
  * POST /v1/jobs/NAME/stop
  * POST /v1/bases             a job's model.base → how much of that file is here
  * POST /v1/bases/DIGEST/bytes/N   a piece of it, from byte N on
+ * POST /v1/histories         the {@link HistoryFile} of a base model that jobs have trained
  * POST /v1/weights           a job as text → how much of its model.initial-weights is here
  * POST /v1/weights/DIGEST/bytes/N   a piece of them, in Base64
  * POST /v1/check             a job as text → each connected site's {@link SiteCheck}, by name
@@ -117,6 +122,7 @@ final class AdminApi {
         Route.look("/v1/jobs/NAME/fallbacks", call -> fallbacks(call.name()), operator),
         Route.look("/v1/jobs/NAME/tensors", call -> spec(call, AdminApi::tensors), watchers),
         Route.look("/v1/jobs/NAME/rounds/N", call -> rounds(call.name(), call.number()), watchers),
+        Route.look("/v1/jobs/NAME/history", call -> history(call.name()), watchers),
         Route.look("/v1/jobs/NAME/result", call -> result(call.name()), watchers),
         Route.look(
             "/v1/jobs/NAME/weights/N", call -> weights(call.name(), call.number()), operator),
@@ -130,6 +136,7 @@ final class AdminApi {
             Role.AUDITOR,
             Role.STEWARD),
         Route.action("/v1/bases", call -> settle(base(call.body())), operator),
+        Route.action("/v1/histories", call -> keepHistory(call.body()), operator),
         Route.upload("/v1/bases/NAME/bytes/N", this::append, operator),
         Route.action("/v1/weights", call -> settleWeights(submission(call.body()).job()), operator),
         Route.upload("/v1/weights/NAME/bytes/N", this::appendWeights, operator),
@@ -184,6 +191,17 @@ final class AdminApi {
   private Answer fallbacks(String job) {
     byte[] json = new StoredFallbacks(books.home()).of(views().named(job)).toJson();
     return new Answer(200, "application/json", new String(json, StandardCharsets.UTF_8), null);
+  }
+
+  private Answer history(String job) {
+    return Answer.of(
+        200, new JobHistories(books.ledger(), books.home()).fields(views().named(job)));
+  }
+
+  private Answer keepHistory(InputStream body) throws IOException {
+    new StoredHistories(books.home())
+        .keepOfBase(HistoryFile.parse(body.readAllBytes(), "the request"));
+    return Answer.of(200, Map.of());
   }
 
   private Answer result(String job) {

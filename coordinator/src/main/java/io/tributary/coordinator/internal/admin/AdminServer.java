@@ -25,8 +25,10 @@ import io.tributary.coordinator.internal.reports.ComparedJobs;
 import io.tributary.coordinator.internal.reports.JobFigures;
 import io.tributary.coordinator.internal.reports.JobOverview;
 import io.tributary.coordinator.internal.reports.LiveSheet;
+import io.tributary.coordinator.internal.reports.ModelFacts;
 import io.tributary.coordinator.internal.scheduling.ServedJobs;
 import io.tributary.coordinator.internal.scheduling.Sites;
+import io.tributary.coordinator.internal.views.JobHistories;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.ledger.JobRow;
@@ -86,6 +88,7 @@ public final class AdminServer implements PageServer.Subject, AutoCloseable {
   private final Function<String, LiveSheet> newSheet;
   private final BooleanSupplier ready;
   private final Map<String, LiveSheet> sheets = new NewestMap<>(MAX_SHEETS);
+  private final Map<JobView, List<Sheet.Section>> models = new NewestMap<>(MAX_SHEETS);
   private final Map<JobView, JobStatus> resting =
       Collections.synchronizedMap(new NewestMap<>(MAX_SHEETS));
 
@@ -160,7 +163,23 @@ public final class AdminServer implements PageServer.Subject, AutoCloseable {
             .job(job.runId())
             .map(row -> views.details(row, job, status))
             .orElseGet(() -> new JobDetails(job, status));
-    return sheets.computeIfAbsent(key, any -> newSheet.apply(job.job())).live(details, all, words);
+    List<Sheet.Section> sections =
+        new ArrayList<>(
+            sheets
+                .computeIfAbsent(key, any -> newSheet.apply(job.job()))
+                .live(details, all, words)
+                .sections());
+    // They stand before the signed log and the job's text.
+    sections.addAll(sections.size() - 2, models.computeIfAbsent(job, this::modelFacts));
+    return new Sheet(sections);
+  }
+
+  private List<Sheet.Section> modelFacts(JobView job) {
+    return books
+        .ledger()
+        .job(job.runId())
+        .map(row -> ModelFacts.of(new JobHistories(books.ledger(), books.home()), row))
+        .orElse(List.of());
   }
 
   /** The jobs that run, or else the newest. */

@@ -1,5 +1,6 @@
 package io.tributary.coordinator.internal.backup;
 
+import io.tributary.common.history.HistoryFile;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
@@ -21,6 +22,7 @@ import io.tributary.coordinator.store.HomeLedger;
 import io.tributary.coordinator.store.JobDirectory;
 import io.tributary.coordinator.store.LedgerRoundJournal;
 import io.tributary.coordinator.store.SpoolEncryption;
+import io.tributary.coordinator.store.StoredHistories;
 import io.tributary.coordinator.store.StoredUpdates;
 import java.io.IOException;
 import java.io.InputStream;
@@ -54,6 +56,7 @@ final class HomeCopy {
           "restore",
           "page-people",
           "fallbacks",
+          StoredHistories.DIRECTORY,
           "site-versions");
 
   /** The copy lacks something: the coordinator was faster, or its home is damaged. */
@@ -208,6 +211,8 @@ final class HomeCopy {
     }
     ModelDirectory copied = new ModelDirectory(inCopy(models.path()));
     models.copyTokenizerTo(copied);
+    Path history = models.path().resolve(HistoryFile.NAME);
+    files.copyTree(history, inCopy(history), any -> true);
     if (job.spec().model().base() != null) {
       copyHeld(job.spec().model().base().in(models.path()));
     }

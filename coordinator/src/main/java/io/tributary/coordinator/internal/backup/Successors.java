@@ -5,20 +5,27 @@ import com.google.protobuf.ByteString;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.history.DpSgd;
+import io.tributary.common.history.ModelHistory;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.SummedValues;
 import io.tributary.common.receipts.Pseudonyms;
 import io.tributary.common.store.Sha256;
+import io.tributary.coordinator.internal.views.JobHistories;
 import io.tributary.coordinator.job.JobRounds;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.ModelRow;
 import io.tributary.coordinator.store.ImportedModels;
+import io.tributary.coordinator.store.StoredHistories;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Instant;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,19 +41,65 @@ public final class Successors {
   private final Ledger ledger;
   private final Audit audit;
   private final Instant overtakenAt;
+  private final Map<String, Integer> shownRounds;
 
-  /** The home's own jobs are all older than {@code overtakenAt}. */
-  public Successors(Path home, Ledger ledger, Audit audit, Instant overtakenAt) {
+  /**
+   * The home's own jobs are all older than {@code overtakenAt}.
+   *
+   * @param shownRounds by run, the last round that the site which noticed the restore knows of
+   */
+  public Successors(
+      Path home,
+      Ledger ledger,
+      Audit audit,
+      Instant overtakenAt,
+      Map<String, Integer> shownRounds) {
     this.home = home;
     this.ledger = ledger;
     this.audit = audit;
     this.overtakenAt = overtakenAt;
+    this.shownRounds = shownRounds;
+  }
+
+  /** Counts further lost rounds that another site shows later, so that the stated epsilon grows. */
+  public static synchronized void noteLateEvidence(Path home, Map<String, Integer> shownRounds) {
+    StoredHistories stored = new StoredHistories(home);
+    shownRounds.forEach(
+        (run, round) -> {
+          if (stored.releasedRounds(run).filter(counted -> counted < round).isPresent()) {
+            stored.keepReleasedRounds(run, round + 1);
+            LOG.warn(
+                "job={} had reached round {}, more than its restore allowed for: `tributary job show` states its successor's larger epsilon",
+                run,
+                round);
+          }
+        });
+  }
+
+  /** Sites may have sent their updates for one round more than anybody shows. */
+  private int releasedRounds(JobRow job) {
+    if (ledger.head(job.runId()).isEmpty() && !shownRounds.containsKey(job.runId())) {
+      return 0;
+    }
+    return Math.max(JobRounds.done(ledger, job), shownRounds.getOrDefault(job.runId(), 0)) + 1;
+  }
+
+  private boolean hasSpentEpsilon(JobRow job) {
+    return job.spec().protectsRecords() && releasedRounds(job) > 0;
+  }
+
+  private double epsilonLeft(JobRow job) {
+    return DpSgd.of(job.spec()).epsilonLeftAfter(releasedRounds(job));
   }
 
   /**
-   * Returns the successor's name. One that an interrupted command has queued is not queued again.
+   * Returns the successor's name, or nothing if a private job has no epsilon left. One that an
+   * interrupted command has queued is not queued again.
    */
-  public String queue(JobRow job, Instant now) {
+  public Optional<String> queue(JobRow job, Instant now) {
+    if (hasSpentEpsilon(job) && epsilonLeft(job) == 0) {
+      return Optional.empty();
+    }
     for (int number = 1; ; number++) {
       String suffix = "-restored" + (number == 1 ? "" : "-" + number);
       String name =
@@ -62,7 +115,7 @@ public final class Successors {
         add(runId, rest(job, name), job, now);
       }
       if (ledger.job(runId).isPresent()) {
-        return name;
+        return Optional.of(name);
       }
     }
   }
@@ -88,9 +141,16 @@ public final class Successors {
         row.jobDigest().hex(),
         "reason",
         "in place of " + before.runId());
+    keepHistory(row, before);
     boolean unusedAdded = ledger.addJob(row);
     ledger.submitter(before.runId()).ifPresent(who -> ledger.keepSubmitter(runId, who));
-    if (before.state() == JobState.PAUSED) {
+    if (spec.protectsRecords() && !shownRounds.containsKey(before.runId())) {
+      ledger.setJobState(
+          runId,
+          JobState.PAUSED,
+          "no site has shown how much epsilon job %s spent after the backup: compare `tributary client budget` at its sites, and then run `tributary job resume %s`"
+              .formatted(before.name(), spec.name()));
+    } else if (before.state() == JobState.PAUSED) {
       ledger.setJobState(
           runId,
           JobState.PAUSED,
@@ -102,9 +162,35 @@ public final class Successors {
     }
   }
 
-  /** The remaining rounds from the newest checkpoint, or else the whole job. */
+  private void keepHistory(JobRow successor, JobRow before) {
+    JobHistories histories = new JobHistories(ledger, home);
+    StoredHistories stored = new StoredHistories(home);
+    boolean continues =
+        !Objects.equals(
+            successor.spec().model().initialWeights(), before.spec().model().initialWeights());
+    ModelHistory start =
+        continues || hasSpentEpsilon(before)
+            ? histories.at(before, ledger.head(before.runId()).map(ModelRow::digest).orElse(null))
+            : histories.startOf(before);
+    if (hasSpentEpsilon(before)) {
+      var interruption = new DpSgd.Interruption(releasedRounds(before), successor.runId());
+      stored.keepReleasedRounds(before.runId(), interruption.releasedRounds());
+      start =
+          start.withEachJob(job -> before.runId().equals(job.run()) ? job.with(interruption) : job);
+    }
+    stored.keepStart(successor.runId(), start);
+  }
+
+  /**
+   * The remaining rounds from the newest checkpoint, or else the whole job. A private job does not
+   * repeat lost rounds, whose epsilon is spent.
+   */
   private JobSpec rest(JobRow job, String name) {
     ObjectNode keys = ConfigReader.readJson(job.spec().toJson(), ObjectNode.class, job.name());
+    if (hasSpentEpsilon(job)) {
+      keys.put("rounds", job.spec().rounds() - releasedRounds(job));
+      keys.withObjectProperty("privacy").put("epsilon", epsilonLeft(job));
+    }
     JobSpec whole = SummedValues.inNewestFormat(read(keys.put("name", name)));
     ModelRow head = ledger.head(job.runId()).orElse(null);
     int done = JobRounds.done(ledger, job);
@@ -115,7 +201,9 @@ public final class Successors {
         || whole.hasOwnModels()) {
       return whole;
     }
-    keys.put("rounds", Math.max(1, whole.rounds() - done));
+    if (!hasSpentEpsilon(job)) {
+      keys.put("rounds", Math.max(1, whole.rounds() - done));
+    }
     keys.withObjectProperty("model").put("initial-weights", head.digest());
     try {
       JobSpec rest = SummedValues.inNewestFormat(read(keys));

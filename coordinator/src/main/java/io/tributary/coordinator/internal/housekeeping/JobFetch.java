@@ -2,6 +2,8 @@ package io.tributary.coordinator.internal.housekeeping;
 
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.history.HistoryFile;
+import io.tributary.common.history.ModelHistory;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.model.ModelDirectory;
@@ -20,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -50,7 +53,9 @@ public final class JobFetch {
   }
 
   /** Returns the job as it stood. */
-  public JobView into(Path out, JobSpec spec, Supplier<JobResult> analysis) throws IOException {
+  public JobView into(
+      Path out, JobSpec spec, Supplier<JobResult> analysis, Supplier<Map<String, Object>> history)
+      throws IOException {
     NewTarget.requireFreeDirectory(out);
     JobDetails details = current.get();
     JobView job = details.job();
@@ -74,6 +79,14 @@ public final class JobFetch {
           } else if (!copyModel(job, unfinished)) {
             throw UserErrorException.refused(
                 "only an operator may fetch a model: ask one (status 403)");
+          }
+          if (ModelHistory.isKeptFor(spec)
+              && Files.exists(unfinished.resolve(ModelDirectory.DESCRIPTION_FILE))) {
+            // It is not among the model's parts, since an older command refuses a part that it does
+            // not know.
+            HistoryFile.of(history.get())
+                .orElseGet(() -> new HistoryFile(null, ModelHistory.statedBy(spec, job.round())))
+                .writeInto(unfinished);
           }
         });
     return job;

@@ -303,7 +303,7 @@ public final class JobFigures {
             .orElse(Accountant.MAX_NOISE);
     return String.format(
         Locale.ROOT,
-        "epsilon about %.1f of %s spent (delta %s)",
+        "in this job alone, epsilon about %.1f of %s spent (delta %s) on evaluations; training may have come closer to that bound",
         Accountant.epsilon(order -> evaluations * Accountant.cost(1, sigma, order), rules.delta()),
         Sheet.number(rules.epsilon()),
         Sheet.number(rules.delta()));

@@ -15,6 +15,7 @@ import io.tributary.common.page.Sheet.Section;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.store.Sha256;
 import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.internal.views.JobHistories;
 import io.tributary.coordinator.internal.views.JobResults;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.BestRound;
@@ -128,6 +129,7 @@ public final class JobReport {
                           CoordinatorHome.job(home, row.name()).models(), record.modelDigest())
                       .report(evidence)));
     }
+    sections.addAll(ModelFacts.of(new JobHistories(ledger, home), row));
     sections.addAll(
         List.of(
             figures.settings(history),
@@ -150,8 +152,7 @@ public final class JobReport {
           0, new Sheet.Head(job.name(), state(figures), List.of(), facts("run", row.runId())));
       return new Sheet(sections);
     }
-    Optional<RoundRecord> kept =
-        new BestRound(job, history).kept(row.state() == JobState.COMPLETED);
+    Optional<RoundRecord> kept = new BestRound(job, history).keptIn(row.shownState());
     Map<String, Cell> results = figures.results(view, kept);
     results.putAll(figures.study(view));
     if (row.state() == JobState.COMPLETED) {
@@ -162,6 +163,7 @@ public final class JobReport {
     sections.addAll(JobFigures.notes(views.notes(row, () -> history)));
     sections.addAll(JobFigures.contributors(job, views.contributors(row, history)));
     sections.add(0, new Sheet.Head(job.name(), state(figures), List.of(), results));
+    sections.addAll(ModelFacts.of(new JobHistories(ledger, home), row));
     sections.addAll(
         List.of(
             sites(kept, charts.troubles()),

@@ -174,7 +174,10 @@ public final class LiveSheet {
    * need not be the job's best.
    */
   private Optional<RoundRecord> kept(JobView view) {
-    boolean best = JobViews.state(view) == ShownState.COMPLETED && job.keep() == JobSpec.Keep.BEST;
+    ShownState state = JobViews.state(view);
+    boolean best =
+        job.keep() == JobSpec.Keep.BEST
+            && (state == ShownState.COMPLETED || state == ShownState.STOPPED);
     for (int i = history.size() - 1; i >= 0; i--) {
       RoundRecord record = history.get(i);
       if (record.heldOut() != null && (!best || record.modelDigest().equals(view.modelDigest()))) {

@@ -1,6 +1,9 @@
 package io.tributary.coordinator.internal.scheduling;
 
 import com.google.protobuf.ByteString;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.history.HistoryFile;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.tls.SiteName;
@@ -15,6 +18,7 @@ import io.tributary.common.wire.v1.ModelRequest;
 import io.tributary.common.wire.v1.OutcomeCode;
 import io.tributary.common.wire.v1.TaskOutcome;
 import io.tributary.coordinator.internal.sites.ConnectedSites;
+import io.tributary.coordinator.internal.views.JobHistories;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.JobRounds;
@@ -62,11 +66,12 @@ public final class ClosedJobs {
   private static final Logger LOG = LoggerFactory.getLogger(ClosedJobs.class);
 
   /** A completed job's model, and the sites whose updates it has taken. */
-  private record Finished(RoundRecord kept, Set<String> sites) {}
+  private record Finished(RoundRecord kept, Set<String> sites, ByteString history) {}
 
   private final Map<String, Finished> finished = new NewestMap<>(MAX_ANNOUNCED);
   private final int pieceBytes;
   private final DeletedJobs deleted;
+  private final JobHistories histories;
   private final Ledger ledger;
   private final LedgerAnswers answers;
   private final ConnectedSites sites;
@@ -77,6 +82,7 @@ public final class ClosedJobs {
 
   public ClosedJobs(Ledger ledger, WireLimits limits, ConnectedSites sites, DeletedJobs deleted) {
     this.deleted = deleted;
+    this.histories = new JobHistories(ledger, deleted.home());
     this.ledger = ledger;
     this.pieceBytes = limits.maxControlFrameBytes() / PIECES_A_FRAME;
     this.answers = new LedgerAnswers(ledger, limits);
@@ -139,6 +145,7 @@ public final class ClosedJobs {
     FinishedModel.Builder answer =
         JobRounds.finished(ledger, job, model.kept())
             .setOffset(request.getOffset())
+            .setHistoryJson(request.getOffset() == 0 ? model.history() : ByteString.EMPTY)
             .setJobJson(request.getOffset() == 0 ? job.jobJson() : ByteString.EMPTY);
     Path weights =
         new ModelDirectory(models.apply(job.name())).weightsFile(model.kept().modelDigest());
@@ -168,8 +175,38 @@ public final class ClosedJobs {
             .collect(Collectors.toSet());
     return new BestRound(job.spec(), records)
         .kept(true)
-        .map(kept -> new Finished(kept, trained))
+        .map(kept -> new Finished(kept, trained, history(job)))
         .orElse(null);
+  }
+
+  /**
+   * Empty if it cannot be sent. The site then notes that the model's earlier training is unknown.
+   */
+  private ByteString history(JobRow job) {
+    try {
+      return histories
+          .current(job)
+          .map(
+              file ->
+                  ByteString.copyFrom(
+                      new HistoryFile(file.weights(), file.history().forSites()).bytes()))
+          .filter(json -> json.size() <= pieceBytes / 2)
+          .orElse(ByteString.EMPTY);
+    } catch (UserErrorException e) {
+      LOG.warn("job={} its sites get the model without its history: {}", job.name(), OneLine.of(e));
+      return ByteString.EMPTY;
+    }
+  }
+
+  private Envelope withHistory(Envelope end) {
+    Envelope.Builder told = end.toBuilder();
+    if (end.getFarewell().hasModel()) {
+      ledger
+          .job(end.getFarewell().getRunId())
+          .map(this::history)
+          .ifPresent(told.getFarewellBuilder().getModelBuilder()::setHistoryJson);
+    }
+    return told.build();
   }
 
   /** What a site hears that asks for entries of a job's log; nothing if there are none. */
@@ -252,7 +289,8 @@ public final class ClosedJobs {
    * Tells sites that a job has ended, now or when they come back: a site that ends with its job
    * must not wait for ever because it was away at that moment.
    */
-  void tellEnded(SortedSet<SiteName> toSites, Envelope jobEnded) {
+  void tellEnded(SortedSet<SiteName> toSites, Envelope farewell) {
+    Envelope jobEnded = withHistory(farewell);
     for (SiteName site : toSites) {
       if (sites.send(site, withoutDeletedModel(jobEnded))) {
         untold.remove(site);

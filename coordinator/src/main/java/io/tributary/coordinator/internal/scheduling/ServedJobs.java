@@ -29,6 +29,7 @@ import io.tributary.coordinator.internal.housekeeping.JobEraser;
 import io.tributary.coordinator.internal.scheduling.ActiveJobs.Job;
 import io.tributary.coordinator.internal.sites.BaseSender;
 import io.tributary.coordinator.internal.sites.ConnectedSites;
+import io.tributary.coordinator.internal.views.JobHistories;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.DataCoverage;
 import io.tributary.coordinator.job.JobStatus;
@@ -81,6 +82,7 @@ public final class ServedJobs implements Jobs {
   private final JobViews views;
   private final ActiveJobs active;
   private final JobStores stores;
+  private final KeptModels kept;
   private final UnconfirmedJobs unconfirmed;
   private final JobStatuses statuses;
   private final SharedDefaults defaults;
@@ -113,6 +115,7 @@ public final class ServedJobs implements Jobs {
     this.ports = ports;
     this.sites = sites;
     this.closed = closed;
+    this.kept = new KeptModels(home, ledger);
     this.unconfirmed = new UnconfirmedJobs(home, ledger);
     this.views = new JobViews(ledger, home, states(asked));
     BaseSender bases = new BaseSender(home, limits, ports, sites);
@@ -272,6 +275,7 @@ public final class ServedJobs implements Jobs {
     if (!fallbacks.isEmpty()) {
       new StoredFallbacks(home).keep(row, submission);
     }
+    new JobHistories(ledger, home).keepStart(row);
     if (!ledger.addJob(row)) {
       throw nameTaken(job);
     }
@@ -349,6 +353,7 @@ public final class ServedJobs implements Jobs {
             row.name());
       } else if (row.state().isEnded()) {
         stores.completeRecords(row);
+        kept.updateIfBehind(row);
         clearAway(row); // a crash may have come between a job's end and its clearing up
       }
     }
@@ -398,6 +403,7 @@ public final class ServedJobs implements Jobs {
       fail(e);
       return;
     }
+    kept.update(row);
     announce(row);
     onOwner(
         job.runner().done(),
@@ -446,6 +452,8 @@ public final class ServedJobs implements Jobs {
   private void rested(Job job, Optional<JobSummary> summary, Throwable broken) {
     if (broken != null) {
       fail(broken);
+    } else {
+      kept.update(row(job.runId()));
     }
     onOwner(
         row(job.runId()).state().isEnded() ? job.uploads().jobEnded() : job.uploads().close(),
@@ -540,6 +548,7 @@ public final class ServedJobs implements Jobs {
         STOPPED_BY_OPERATOR
             + (row.isStranded() ? ", after it had failed with " + JobRow.STRANDED : ""));
     ports.crash().reached(CrashMoment.JOB_ENDED);
+    kept.update(row(row.runId()));
     announce(row(row.runId()));
     closed.tellEnded(row(row.runId()));
     clearAway(row);

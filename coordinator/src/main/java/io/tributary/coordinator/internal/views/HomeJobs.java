@@ -14,6 +14,7 @@ import io.tributary.coordinator.store.HomeLedger;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeSet;
 import java.util.function.Function;
 
@@ -50,6 +51,12 @@ public final class HomeJobs implements JobReader {
   @Override
   public JobSpec spec(String name) {
     return see(views -> views.named(name).spec());
+  }
+
+  @Override
+  public Map<String, Object> history(String name) {
+    JobRow job = see(views -> views.named(name));
+    return HomeLedger.read(home, ledger -> new JobHistories(ledger, home).fields(job));
   }
 
   private <T> T see(Function<JobViews, T> question) {

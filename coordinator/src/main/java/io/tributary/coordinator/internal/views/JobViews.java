@@ -188,17 +188,30 @@ public final class JobViews {
   }
 
   /** Of the model that the job's directory describes; null if there is none. */
-  private String keptDigest(JobRow row, Optional<ModelRow> head) {
-    if (row.state() != JobState.COMPLETED || row.spec().keep() != JobSpec.Keep.BEST) {
-      return head.map(ModelRow::digest).orElse(null);
+  String keptDigest(JobRow row, Optional<ModelRow> head) {
+    String newest = head.map(ModelRow::digest).orElse(null);
+    boolean completed = row.state() == JobState.COMPLETED;
+    if (newest == null
+        || row.spec().keep() != JobSpec.Keep.BEST
+        || !(completed || row.state() == JobState.STOPPED)) {
+      return newest;
     }
     if (bestDigests.size() > MAX_LISTED) {
       bestDigests.clear();
     }
-    return bestDigests.computeIfAbsent(
-        row.runId(),
-        any ->
-            new BestRound(row.spec(), records(ledger, row)).kept(true).orElseThrow().modelDigest());
+    String best =
+        bestDigests.computeIfAbsent(
+            row.runId(),
+            any -> {
+              BestRound rounds = new BestRound(row.spec(), records(ledger, row));
+              return (completed ? rounds.kept(true) : rounds.afterStop())
+                  .map(RoundRecord::modelDigest)
+                  .orElse(newest);
+            });
+    // A job that an earlier release stopped has its newest model until a coordinator starts here.
+    return !completed && CoordinatorHome.job(home, row.name()).modelDirectory().describes(newest)
+        ? newest
+        : best;
   }
 
   /**
@@ -298,8 +311,12 @@ public final class JobViews {
     BestRound best = new BestRound(row.spec(), records);
     boolean completed = row.state() == JobState.COMPLETED;
     RoundRecord.HeldOut last =
-        best.kept(completed)
-            .filter(record -> completed || JobRounds.describes(record, row, head))
+        best.keptIn(row.shownState())
+            .filter(
+                record ->
+                    record.modelDigest().equals(keptDigest(row, head))
+                        || completed
+                        || JobRounds.describes(record, row, head))
             .map(RoundRecord::heldOut)
             .orElse(null);
     String noLoss = last == null ? null : last.whyNoLoss();

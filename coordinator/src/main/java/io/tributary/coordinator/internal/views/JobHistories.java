@@ -1,0 +1,202 @@
+package io.tributary.coordinator.internal.views;
+
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.history.DpSgd;
+import io.tributary.common.history.Histories;
+import io.tributary.common.history.HistoryFile;
+import io.tributary.common.history.ModelHistory;
+import io.tributary.common.history.Origin;
+import io.tributary.common.history.TrainingJob;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Scores;
+import io.tributary.common.model.BaseModel;
+import io.tributary.coordinator.job.JobRounds;
+import io.tributary.coordinator.job.RoundRecord;
+import io.tributary.coordinator.job.SiteRounds;
+import io.tributary.coordinator.ledger.JobRow;
+import io.tributary.coordinator.ledger.Ledger;
+import io.tributary.coordinator.ledger.ModelRow;
+import io.tributary.coordinator.ledger.UploadRow;
+import io.tributary.coordinator.store.ImportedModels;
+import io.tributary.coordinator.store.StoredHistories;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Puts the history of a job's model together, from the ledger and the home. For any thread. */
+public final class JobHistories {
+  private final Ledger ledger;
+  private final Path home;
+  private final StoredHistories stored;
+
+  public JobHistories(Ledger ledger, Path home) {
+    this.ledger = ledger;
+    this.home = home;
+    this.stored = new StoredHistories(home);
+  }
+
+  /** Returns the history of the model that a job gives now; empty if it gives a result instead. */
+  public Optional<HistoryFile> current(JobRow job) {
+    if (!ModelHistory.isKeptFor(job.spec())) {
+      return Optional.empty();
+    }
+    String digest =
+        new JobViews(ledger, home, JobRow::shownState).keptDigest(job, ledger.head(job.runId()));
+    return Optional.of(new HistoryFile(digest, at(job, digest)));
+  }
+
+  /** The same as JSON keys. */
+  public Map<String, Object> fields(JobRow job) {
+    return current(job).map(HistoryFile::fields).orElse(Map.of());
+  }
+
+  /** Returns the history of one of a job's checkpoints; the digest is null before its first. */
+  public ModelHistory at(JobRow job, @Nullable String digest) {
+    return ModelHistory.trains(job.spec())
+        ? startOf(job).then(workUntil(job, digest))
+        : startOf(job);
+  }
+
+  /** The same from the settings alone. It reads no records, so a live page can ask often. */
+  public ModelHistory planned(JobRow job) {
+    return ModelHistory.trains(job.spec()) ? startOf(job).then(settings(job)) : startOf(job);
+  }
+
+  /** Writes down what a new job starts from, since those files may be deleted later. */
+  public void keepStart(JobRow job) {
+    Optional<BaseModel> base = Optional.ofNullable(job.spec().model().base());
+    if (base.flatMap(stored::ofBase).isEmpty()) {
+      base.flatMap(Histories::ofBase).ifPresent(stored::keepOfBase);
+    }
+    if (job.spec().model().initialWeights() != null || base.flatMap(stored::ofBase).isPresent()) {
+      stored.keepStart(job.runId(), traceStart(job));
+    }
+  }
+
+  /** Returns the history of a job's first weights. */
+  public ModelHistory startOf(JobRow job) {
+    return stored
+        .startOf(job.runId())
+        .orElseGet(() -> traceStart(job))
+        .withEachJob(this::withLateNews);
+  }
+
+  /** A site that comes back after a restore may show more lost rounds than were planned with. */
+  private TrainingJob withLateNews(TrainingJob job) {
+    return job.interruption()
+        .flatMap(
+            known ->
+                stored
+                    .releasedRounds(job.run())
+                    .map(rounds -> job.with(new DpSgd.Interruption(rounds, known.successor()))))
+        .orElse(job);
+  }
+
+  private ModelHistory traceStart(JobRow job) {
+    BaseModel base = job.spec().model().base();
+    ModelHistory below =
+        base == null
+            ? ModelHistory.of(Origin.SCRATCH)
+            : stored.ofBase(base).orElseGet(() -> ModelHistory.of(Origin.of(base)));
+    String initial = job.spec().model().initialWeights();
+    if (initial == null) {
+      return below;
+    }
+    return trainerOf(initial, job)
+        .map(earlier -> at(earlier, initial))
+        .or(() -> ImportedModels.of(home).kept(job.spec()).map(Histories::of))
+        .orElseGet(() -> ModelHistory.of(Origin.UNKNOWN))
+        .over(below);
+  }
+
+  /** The ledger also knows deleted jobs, and those of releases that wrote no history. */
+  private Optional<JobRow> trainerOf(String digest, JobRow later) {
+    return ledger.jobs().stream()
+        .takeWhile(job -> !job.runId().equals(later.runId()))
+        .filter(
+            job ->
+                ledger.models(job.runId(), 1).stream()
+                    .anyMatch(model -> model.digest().equals(digest)))
+        .reduce((older, newer) -> newer);
+  }
+
+  private TrainingJob settings(JobRow job) {
+    boolean simulated =
+        home.endsWith("coordinator") && Files.exists(home.resolveSibling("simulation.json"));
+    return TrainingJob.of(job.spec(), job.runId(), simulated);
+  }
+
+  private TrainingJob workUntil(JobRow job, @Nullable String digest) {
+    List<RoundRecord> records = JobViews.records(ledger, job);
+    Optional<RoundRecord> own =
+        records.stream()
+            .filter(record -> digest != null && digest.equals(record.modelDigest()))
+            .reduce((older, newer) -> newer);
+    int rounds = own.map(RoundRecord::round).orElseGet(() -> JobRounds.done(ledger, job));
+    SiteRounds recorded =
+        SiteRounds.of(
+            own.map(kept -> records.subList(0, records.indexOf(kept) + 1)).orElse(records));
+    SortedMap<String, Integer> sites = new TreeMap<>(recorded.bySite());
+    if (Exchanges.areIn(job.spec())) { // a site may have taken part only in solving the head
+      int last =
+          ledger.models(job.runId()).stream()
+              .filter(model -> model.digest().equals(digest))
+              .mapToInt(ModelRow::round)
+              .max()
+              .orElse(0);
+      IntStream.rangeClosed(1, last)
+          .boxed()
+          .flatMap(sequence -> contributors(job, sequence))
+          .forEach(site -> sites.putIfAbsent(site, 0));
+    } else if (recorded.rounds()
+        < rounds) { // the newest round gets its record once it is evaluated
+      contributors(job, rounds).forEach(site -> sites.merge(site, 1, Integer::sum));
+    }
+    return settings(job)
+        .at(
+            rounds,
+            new TrainingJob.Sites(
+                sites.size(), Collections.frequency(sites.values(), rounds), sites),
+            own.map(RoundRecord::heldOut)
+                .filter(scored -> scored.loss() != null)
+                .map(scored -> evaluation(job.spec(), scored))
+                .orElse(null));
+  }
+
+  private Stream<String> contributors(JobRow job, int sequence) {
+    return ledger.uploads(job.runId(), sequence).stream()
+        .filter(upload -> upload.state() == UploadRow.State.FOLDED)
+        .map(upload -> upload.site().value());
+  }
+
+  private static TrainingJob.Evaluation evaluation(JobSpec job, RoundRecord.HeldOut scored) {
+    Map<String, Double> values = new LinkedHashMap<>();
+    values.put("loss", scored.loss());
+    Scores scores = scored.scores();
+    if (scores != null) {
+      values.put("accuracy", scores.accuracy());
+      values.put("balanced_accuracy", scores.balancedAccuracy());
+      values.put("macro_f1", scores.macroF1());
+      values.put("roc_auc", scores.auc());
+      values.put("f1", scores.f1());
+      values.put("precision", scores.precision());
+      values.put("recall", scores.recall());
+      values.put("rmse", scores.rmse());
+      values.put("r_squared", scores.r2());
+      values.put("pearsonr", scores.pearson());
+    }
+    values.values().removeIf(value -> value == null || !Double.isFinite(value));
+    long sites = scored.sites().stream().filter(site -> site.loss() != null).count();
+    return new TrainingJob.Evaluation(
+        job.evaluatesOnTest() ? 0 : (int) sites, scored.exampleCount(), values);
+  }
+}
