@@ -2,17 +2,28 @@ package io.tributary.coordinator.job;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.store.CrashMoment;
+import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.TaskId;
+import io.tributary.common.wire.v1.SignedStatement;
 import io.tributary.common.wire.v1.TaskOffer;
 import io.tributary.common.wire.v1.UploadStatus;
 import io.tributary.coordinator.ledger.JobRow;
+import io.tributary.coordinator.round.Overtime;
+import io.tributary.coordinator.round.RoundEvent;
+import io.tributary.coordinator.round.RoundMachine;
+import io.tributary.coordinator.round.RoundPlan;
+import io.tributary.coordinator.round.RoundState;
+import io.tributary.coordinator.round.UpdateReceipt;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -233,6 +244,66 @@ class SlowSiteTest {
 
     assertThat(world.play().reason()).startsWith(JobRow.STRANDED);
     assertThat(world.restarts).isOne();
+  }
+
+  @Test
+  void anAnalysisWaitsForTheAgreementOfASlowSite() {
+    deploy(
+        JobSpec.fromYaml(
+            "{name: ages, analysis: {method: linear, outcome: age, covariates: [dose]}, round: {cohort: 2}}"));
+    world.connect(new Slow(TaskId.Kind.EVALUATE));
+    world.play(); // the scripted sites know no sums, so it gets no further
+
+    assertThat(world.records().get(0).heldOut().sites())
+        .extracting(RoundRecord.SiteLoss::state)
+        .containsExactly("reported", "reported");
+  }
+
+  @Test
+  void anExchangeWaitsForEverySiteOfItsSolveWhateverTheQuorum() {
+    SiteName first = new SiteName("fast");
+    TreeSet<SiteName> sites = new TreeSet<>(Set.of(first, new SiteName("slow")));
+    RoundPlan usual =
+        new RoundPlan(
+            2,
+            0,
+            2,
+            2,
+            1,
+            MINUTE,
+            0,
+            0,
+            1,
+            0,
+            1,
+            3,
+            Set.of(),
+            Optional.empty(),
+            Set.of(),
+            false,
+            new Overtime(1),
+            true);
+    RoundMachine machine =
+        new RoundMachine(
+            ExchangeSites.plan(
+                usual,
+                World.job(1, both().build()),
+                new Stage(Stage.Kind.TUNING, 1, 2),
+                Optional.of(sites),
+                2),
+            true);
+
+    RoundState state = machine.initial();
+    for (RoundEvent event :
+        List.of(
+            new RoundEvent.Began(0, sites),
+            new RoundEvent.UpdateDurable(
+                1, first, 1, new UpdateReceipt("sum", 1, SignedStatement.getDefaultInstance())),
+            new RoundEvent.TimePassed(2 * MINUTE))) {
+      state = machine.step(state, event).state();
+    }
+
+    assertThat(state.inOvertime()).isTrue();
   }
 
   @Test

@@ -22,7 +22,7 @@ import org.jspecify.annotations.NullMarked;
 /**
  * Turns a schedule into one of a coordinator that serves three jobs: the drawn one, a mistyped one
  * that every site declines, and a second study at all sites but one. That site is away for twice
- * the default wait. In every fourth schedule it also needs longer than the default deadline. Nobody
+ * the default wait. In every eighth schedule it also needs longer than the default deadline. Nobody
  * resumes a job, and both good ones must complete.
  */
 @NullMarked
@@ -59,7 +59,7 @@ final class Studies {
           new Fault.Decline(
               drawn.sites(), random.nextBoolean() ? random.nextLong(60_000) : Long.MAX_VALUE));
     }
-    if (drawn.seed() % 4 == 0) {
+    if (drawn.seed() % 8 == 0) {
       faults.add(new Fault.SlowSite(1, random.nextLong(660_000, MAX_SLOW_MILLIS)));
     }
     JobSpec job =

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.RoundRules;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -51,6 +52,17 @@ class JobChangesTest {
     assertThat(changed.model().feedForward().kind()).hasToString("swiglu");
     assertThat(changed.round()).isEqualTo(JOB.round());
     assertThat(changed.seed()).isEqualTo(JOB.seed());
+  }
+
+  @Test
+  void aDeadlineThatEqualsTheDefaultStaysStatedUntilItIsUnset() {
+    JobSpec stated = JobChanges.apply(JOB, List.of(), Map.of("round.deadline-millis", "600000"));
+
+    assertThat(stated.round())
+        .isNotEqualTo(JOB.round())
+        .isEqualTo(RoundRules.builder().cohort(2).deadlineMillis(600_000L).build());
+    assertThat(JobChanges.apply(stated, List.of("round.quorum"), Map.of())).isEqualTo(stated);
+    assertThat(JobChanges.apply(stated, List.of("round.deadline-millis"), Map.of())).isEqualTo(JOB);
   }
 
   @Test

@@ -35,12 +35,7 @@ final class JobWaits {
         switch (JobViews.state(view)) {
           case QUEUED -> queued(view, all);
           case WAITING -> lacking(view, status);
-          case RUNNING ->
-              status.reason() != null
-                      && !status.reason().isEmpty()
-                      && "opening".equals(status.phase())
-                  ? List.of("Secure aggregation is revealing the sum: " + status.reason())
-                  : List.of();
+          case RUNNING -> running(status);
           default -> List.of();
         };
     return paragraphs.isEmpty()
@@ -64,6 +59,14 @@ final class JobWaits {
             || (JobViews.state(view) == ShownState.QUEUED && Membership.strangersOf(view).isEmpty())
         ? Optional.empty()
         : Optional.of(new Sheet.Prose(title, Sheet.Look.WARN, missing));
+  }
+
+  private static List<String> running(JobStatus status) {
+    String reason = Objects.toString(status.reason(), "");
+    if (!reason.isEmpty() && "opening".equals(status.phase())) {
+      return List.of("Secure aggregation is revealing the sum: " + reason);
+    }
+    return reason.startsWith("waits") ? List.of("The job " + reason + ".") : List.of();
   }
 
   private static List<String> queued(JobView view, List<JobView> all) {
