@@ -16,6 +16,9 @@ import warnings
 
 PROGRESS_SECONDS = 0.1
 PIECE_VALUES = 1 << 18
+MAX_LOGITS = 1 << 27
+# In float16 the mean loss is multiplied by the first of these that does not overflow.
+LOSS_SCALES = (2.0 ** 15, 2.0 ** 9)
 OLDEST_PYTORCH = (1, 13)
 LAYER_NORM_EPSILON = 1e-5  # of pictures; a transformer states its own
 
@@ -147,7 +150,7 @@ class Transformer:
         return self.norm(x, "final.norm") if self.before else x
 
     def answers(self, count, values, compiled):
-        """The logits of all that has a target, and the targets. Shapes are worked out here, so that a card never waits."""
+        """What `head` reads for each target, and the targets. Shapes are worked out here, so that a card never waits."""
         values = torch.frombuffer(values, dtype=torch.int32).long()
         tokens, targets = values[:count * self.length].view(count, -1), values[count * self.length:]
         present = tokens >= 0
@@ -160,13 +163,17 @@ class Transformer:
         if self.classifies:
             share = sent(present / present.sum(1, keepdim=True).clamp(min=1), self.device)
             pooled = x[:, 0] if self.config["head"]["pooling"] == "first" else (x * share[:, :, None]).sum(1)
-            return self.linear(pooled, "classifier").float(), sent(targets, self.device)
+            return pooled, sent(targets, self.device)
         x, targets = x.flatten(0, 1), targets.view(count, -1)[:, :length].flatten()
         asked = (targets >= 0).nonzero()[:, 0]
         if len(asked) < len(targets):
             x, targets = x.index_select(0, sent(asked, self.device)), targets[asked]
-        logits = self.linear(x, "head") if "head.weight" in self.w else F.linear(x, self.w["token.embedding"])
-        return logits.float(), sent(targets, self.device)
+        return x, sent(targets, self.device)
+
+    def head(self, x: "torch.Tensor") -> "torch.Tensor":
+        if self.classifies:
+            return self.linear(x, "classifier").float()
+        return (self.linear(x, "head") if "head.weight" in self.w else F.linear(x, self.w["token.embedding"])).float()
 
     @staticmethod
     def loss(logits, targets, class_weights=None):
@@ -205,7 +212,11 @@ class Pictures:
         pixels = math.prod(self.shape)
         rows = sent(torch.frombuffer(values, dtype=torch.float32, count=count * (pixels + 1)), self.device).view(count, -1)
         kept = sent(torch.frombuffer(values, dtype=torch.uint8)[4 * rows.numel():], self.device)
-        return (compiled or self.layers)(rows[:, :pixels].view(count, *self.shape), kept).float(), rows[:, pixels]
+        return (compiled or self.layers)(rows[:, :pixels].view(count, *self.shape), kept), rows[:, pixels]
+
+    @staticmethod
+    def head(outputs: "torch.Tensor") -> "torch.Tensor":
+        return outputs.float()
 
     def loss(self, outputs, labels, class_weights=None):
         if not self.config["label"].get("classes"):
@@ -275,9 +286,10 @@ class Engine:
         off = float(((left.to(self.device) @ right.to(self.device)).cpu() - exact).norm() / exact.norm())
         if not off <= 1e-2:  # NaN too
             raise Refused(f"{words[0]} computes wrongly: a matrix product is off by {off:.1e} of its norm")
-        self.bf16 = options.precision == "bf16" and (capability is None or capability >= (8, 0))
+        mixed = (torch.bfloat16, "bf16") if capability is None or capability >= (8, 0) else (torch.float16, "float16 with loss scaling")
+        self.dtype, precision = mixed if options.precision == "bf16" else (torch.float32, "float32")
         self.compiles = options.compile and version >= (2, 1) and (capability is None or capability >= (7, 0))
-        words.append("bf16" if self.bf16 else "float32 (bf16 needs 8.0)" if options.precision == "bf16" else "float32")
+        words.append(precision)
         words += ["compiled"] if self.compiles else ["cannot compile"] if options.compile else []
         return "hello", {"version": 1, "software": ", ".join(words)[:100]}
 
@@ -316,22 +328,54 @@ class Engine:
         except (TypeError, RuntimeError):  # an older PyTorch
             return torch.optim.AdamW([{key: group[key] for key in ("params", "weight_decay")} for group in groups], rate, foreach=True)
 
-    def gradient(self, count, values):
-        compiled = self.compiled if count == self.local["batch-size"] else None  # a short last batch is not worth compiling
+    def chunks(self, x: "torch.Tensor", targets: "torch.Tensor") -> "list[tuple[torch.Tensor, torch.Tensor]]":
+        """A language model's logits for a whole batch could take more memory than all else."""
+        if self.model.classifies:
+            return [(x, targets)]
+        rows = max(1, MAX_LOGITS // len(self.weights["token.embedding"]))
+        return list(zip(x.split(rows), targets.split(rows)))
+
+    def backward(self, count: int, values: bytearray, compiled: object, dtype: "torch.dtype", scale: float = 1) -> "torch.Tensor":
+        """Returns the loss, and leaves its gradient times `scale` on the weights."""
         for weight in self.trained:
             weight.grad = None
+        autocast = torch.enable_grad() if dtype == torch.float32 else torch.autocast(self.device.type, dtype)
+        with autocast:
+            x, targets = self.model.answers(count, values, compiled)
+        total, gradients = 0, []
+        for chunk, wanted in self.chunks(x.detach(), targets):
+            with autocast:
+                outputs = self.model.head(chunk.requires_grad_())
+            loss = self.model.loss(outputs, wanted, self.class_weights) * (len(wanted) / max(1, len(targets)))
+            del outputs
+            (loss * scale).backward()
+            total += loss.detach()
+            gradients.append(chunk.grad)
+        if x.requires_grad:
+            x.backward(torch.cat(gradients))
+        return total
+
+    def backward_in_float16(self, count: int, values: bytearray, compiled: object) -> "torch.Tensor":
+        """No step is skipped and no scale is remembered, so a task does not depend on those before it."""
+        for scale in LOSS_SCALES:
+            loss = self.backward(count, values, compiled, torch.float16, scale)
+            norms = [weight.grad.div_(scale).norm() for weight in self.trained if weight.grad is not None]
+            if torch.stack([loss, *norms]).isfinite().all():
+                return loss
+        return self.backward(count, values, None, torch.float32)
+
+    def gradient(self, count, values):
+        compiled = self.compiled if count == self.local["batch-size"] else None  # a short last batch is not worth compiling
         try:
-            with torch.autocast(self.device.type, torch.bfloat16) if self.bf16 else torch.enable_grad():
-                answers = self.model.answers(count, values, compiled)
-            loss = self.model.loss(*answers, self.class_weights)
-            loss.backward()
-            return loss.detach()
+            if self.dtype == torch.float16:
+                return self.backward_in_float16(count, values, compiled)
+            return self.backward(count, values, compiled, self.dtype)
         except Exception as error:
             if not compiled or isinstance(error, torch.cuda.OutOfMemoryError):
                 raise
             causes = [line for line in str(error).splitlines() if "error:" in line] or [headline(error)]
             log(f"torch.compile failed, so training goes on without it: {causes[0]}")
-        self.compiles, self.compiled, answers, loss = False, None, None, None
+        self.compiles, self.compiled = False, None
         return self.gradient(count, values)
 
     def train(self, order):
@@ -367,9 +411,12 @@ class Engine:
         total, answers = torch.zeros((), dtype=torch.double, device=self.device), []
         with torch.no_grad():
             for count, values in self.site.batches(self.task["batches"]):
-                outputs, targets = self.model.answers(count, values, None)
-                total += self.model.loss(outputs, targets) * len(targets)
-                answers.append((outputs if self.model.classifies else (outputs.argmax(1) == targets).sum()).flatten().float())
+                parts = []
+                for x, targets in self.chunks(*self.model.answers(count, values, None)):
+                    outputs = self.model.head(x)
+                    total += self.model.loss(outputs, targets) * len(targets)
+                    parts.append(outputs if self.model.classifies else (outputs.argmax(1) == targets).sum())
+                answers.append(sum(parts).flatten().float())
         if not math.isfinite(total.item()):
             raise Refused(f"the validation loss is {total.item()}: the model has diverged")
         answers = torch.cat(answers)

@@ -9,6 +9,7 @@ from torch.nn import functional
 
 from . import Json, RefusedError, is_out_of_memory
 
+RowHook = Callable[[torch.Tensor], torch.Tensor]
 NO_TARGET = -1
 CPU_TOKENS, GPU_TOKENS, MOST_LOGITS = 512, 2048, 1 << 27
 
@@ -22,6 +23,15 @@ def agrees(compute: Callable[[], torch.Tensor], expected: torch.Tensor) -> bool:
             raise
         return False
     return found.shape == expected.shape and bool((found - expected).norm() <= 1e-4 * expected.norm())
+
+
+def blocks(module: torch.nn.Module) -> Iterator[torch.nn.Module]:
+    """The members of the outermost lists of layers."""
+    for child in module.children():
+        if isinstance(module, torch.nn.ModuleList) and not isinstance(child, torch.nn.ModuleList):
+            yield child
+        else:
+            yield from blocks(child)
 
 
 class Forward:
@@ -114,21 +124,21 @@ class Forward:
             inputs["use_cache"] = False
         return inputs
 
-    def run(self, inputs: Json, asked: torch.Tensor) -> tuple[torch.Tensor, Any]:
-        """The logits where `asked` is true, and all that the model returns."""
+    def run(self, inputs: Json, asked: torch.Tensor, before_head: RowHook = lambda rows: rows) -> tuple[torch.Tensor, Any]:
+        """The logits where `asked` is true, and all that the model returns. `before_head` is called only with `slices`."""
         torch.default_generator.manual_seed(0)  # what a model draws must not depend on earlier examples
         with ExitStack() as hooks:
             if self.slices:
                 head = self.model.get_output_embeddings()
-                hooks.enter_context(head.register_forward_pre_hook(lambda _, given: given[0][asked][None]))
+                hooks.enter_context(head.register_forward_pre_hook(lambda _, given: before_head(given[0][asked])[None]))
             output = self.model(**inputs)
         logits = output.logits.squeeze(0) if self.slices else output.logits[asked if self.per_token else asked[:, 0]]
         return logits.float(), output
 
-    def logits(self, examples: list[Json]) -> torch.Tensor:
+    def logits(self, examples: list[Json], before_head: RowHook = lambda rows: rows) -> torch.Tensor:
         """One row for each target."""
         targets = self.padded([each["targets"] for each in examples], NO_TARGET)
-        return self.run(self.inputs(examples), targets != NO_TARGET)[0]
+        return self.run(self.inputs(examples), targets != NO_TARGET, before_head)[0]
 
     def vectors(self, examples: list[Json]) -> torch.Tensor:
         """What the last layer reads for each target. The layer returns that in place of its output, so the model picks the positions."""

@@ -66,7 +66,7 @@ class Frozen(torch.Tensor):
             if kind is aten.t:
                 return Frozen(Store(lambda dtype: first.store.read(dtype).t()), first.like().t(), first.device)
             if kind is aten._to_copy and is_autocast(first, kwargs):
-                return Frozen(first.store, first.like().to(torch.bfloat16), first.device)
+                return Frozen(first.store, first.like().to(kwargs["dtype"]), first.device)
             if kind is aten.embedding:
                 return operation(first.stored(), *args[1:], **kwargs).to(first.dtype)
             if operation._schema.is_mutable:  # RWKV rescales its weights in place
@@ -83,7 +83,7 @@ class Frozen(torch.Tensor):
 
 
 def is_autocast(weight: Frozen, conversion: dict[str, Any]) -> bool:
-    return bool(conversion.get("dtype") == torch.bfloat16 and conversion.get("device", weight.device) == weight.device)
+    return bool(conversion.get("dtype") in (torch.bfloat16, torch.float16) and conversion.get("device", weight.device) == weight.device)
 
 
 def matmul(rows: torch.Tensor, bias: torch.Tensor | None = None, *, weight: Frozen) -> torch.Tensor:

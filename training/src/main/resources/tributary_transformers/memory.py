@@ -1,8 +1,8 @@
-"""Makes a computation fit: by smaller micro-batches, and then by gradient checkpointing."""
+"""Makes a computation fit: by smaller chunks of logits, by smaller micro-batches, and then by gradient checkpointing."""
 
 import gc
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from contextlib import AbstractContextManager, nullcontext, suppress
 from functools import partial
 from pathlib import Path
@@ -13,7 +13,8 @@ import torch
 from torch.utils.checkpoint import checkpoint
 
 from . import is_out_of_memory
-from .forward import Forward
+from .chunks import HeadChunks
+from .forward import Forward, blocks
 from .frozen import Frozen
 
 Result = TypeVar("Result")
@@ -33,15 +34,6 @@ def available_bytes() -> int:
     return available
 
 
-def blocks(module: torch.nn.Module) -> Iterator[torch.nn.Module]:
-    """The members of the outermost lists of layers."""
-    for child in module.children():
-        if isinstance(module, torch.nn.ModuleList) and not isinstance(child, torch.nn.ModuleList):
-            yield child
-        else:
-            yield from blocks(child)
-
-
 def recomputed(block: Callable[..., Any], *args: Any, **kwargs: Any) -> Any:
     if not torch.is_grad_enabled():
         return block(*args, **kwargs)
@@ -54,6 +46,7 @@ class Memory:
     def __init__(self, forward: Forward) -> None:
         self.forward, self.checkpointing = forward, False
         self.host_bytes = available_bytes() if forward.model.device.type == "cpu" else None
+        self.chunks = HeadChunks(forward, self.host_bytes)
         self.parameters = {
             each.untyped_storage().data_ptr() for each in forward.model.parameters() if not isinstance(each, Frozen)
         }
@@ -69,7 +62,9 @@ class Memory:
             release()  # only now has the error let go of the attempt's tensors
 
     def shrink(self, differentiates: bool) -> bool:
-        if self.forward.halve():
+        if self.chunks.shrink():
+            print("the memory is full: logits are computed in small chunks", file=sys.stderr, flush=True)
+        elif self.forward.halve():
             print("the memory is full: micro-batches are halved", file=sys.stderr, flush=True)
         elif differentiates and not self.checkpointing:
             print("the memory is full: gradient checkpointing is on", file=sys.stderr, flush=True)

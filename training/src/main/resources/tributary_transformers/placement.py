@@ -43,7 +43,7 @@ def stays_narrow(module: Any, parameter: torch.Tensor) -> bool:
     return parameter.dim() > 1 and (usual or parameter.numel() >= MIN_LARGE_VALUES)
 
 
-def place(model: Any, device: torch.device, in_float32: Collection[str], *, bf16: bool, quantized: bool) -> None:
+def place(model: Any, device: torch.device, in_float32: Collection[str], *, mixed: bool, quantized: bool) -> None:
     """The parameters that are not named in `in_float32` keep their stored type, or are quantized."""
     plain = {id(model.get_parameter(name)) for name in in_float32}
     rounded = nf4.quantized_weights(model) if quantized else set()
@@ -61,7 +61,7 @@ def place(model: Any, device: torch.device, in_float32: Collection[str], *, bf16
             return_freed_memory()
             return nf4.quantize(values, transposed=isinstance(module, Conv1D))
         # Autocast would keep a second copy of a plain float32 weight for the backward pass.
-        return Frozen.holding(values) if bf16 or values.dtype != torch.float32 else values
+        return Frozen.holding(values) if mixed or values.dtype != torch.float32 else values
 
     replace_parameters(model, placed)
     for module in model.modules():

@@ -8,25 +8,28 @@ from typing import Any
 
 import torch
 import transformers
+from torch.nn import functional
 
 from . import Json, RefusedError, checkpoint, nf4
 from .decoding import Decoder
 from .describe import describe
 from .export import export, tokenizer_class
 from .forward import NO_TARGET
+from .gradient import loss_and_gradient, mixed_type
 from .images import forward_of
 from .memory import Memory, release
 from .outline import outline
 from .tuned import Tuned
 
 NOTHING = torch.empty(0)
+TYPE_NAMES = {torch.float32: "float32", torch.bfloat16: "bf16", torch.float16: "float16 with loss scaling"}
 
 
 class Loaded:
     """A loss that is not finite is answered as null, because JSON has no NaN."""
 
-    def __init__(self, order: Json, values: torch.Tensor, device: torch.device, bf16: bool) -> None:
-        self.tuned, self.bf16 = Tuned(order, values, device, bf16), bf16
+    def __init__(self, order: Json, values: torch.Tensor, device: torch.device, dtype: torch.dtype) -> None:
+        self.tuned, self.dtype = Tuned(order, values, device, dtype != torch.float32), dtype
         self.forward = forward_of(self.tuned.model, order["source"])
         self.forward.choose_shortcuts()
         self.memory, self.outputs = Memory(self.forward), order["source"]["outputs"] or 0
@@ -36,6 +39,8 @@ class Loaded:
         if word == "trial":
             word, body = self.longest(body["length"], body["trains"])
             self.answer(word, body)
+            if word == "gradient" and self.dtype == torch.float16:  # an example that overflows must fit too
+                self.memory.fitted(partial(loss_and_gradient, self.tuned, self.memory, body, torch.float32), differentiates=True)
             return {}, NOTHING
         compute: Callable[[], tuple[Json, torch.Tensor]] = partial(getattr(self, word), body)
         return self.memory.fitted(compute, differentiates=word == "gradient") if "examples" in body else compute()
@@ -48,17 +53,7 @@ class Loaded:
         return word, {"examples": [example], "targets": len(targets)}
 
     def gradient(self, body: Json) -> tuple[Json, torch.Tensor]:
-        flat = torch.zeros(self.tuned.count, device=self.tuned.device)
-        total = flat.new_zeros((), dtype=torch.float64)
-        for indices in self.forward.micro_batches(body["examples"]):
-            examples = [body["examples"][index] for index in indices]
-            with self.memory.bounded():
-                with torch.autocast(flat.device.type, torch.bfloat16) if self.bf16 else torch.enable_grad():
-                    logits = self.forward.logits(examples)
-                loss = self.forward.loss(logits, examples, body.get("classWeights", ())) / body["targets"]
-            del logits  # the backward pass does not need them, and they are the largest tensor
-            self.tuned.add_gradient(loss, flat)
-            total += loss.detach()
+        total, flat = loss_and_gradient(self.tuned, self.memory, body, self.dtype)
         return {"loss": total.item() if total.isfinite() else None}, flat
 
     @torch.no_grad()
@@ -93,15 +88,15 @@ class Loaded:
         total, right = torch.zeros((), dtype=torch.float64), 0
         for indices in self.forward.micro_batches(body["examples"]):
             examples = [body["examples"][index] for index in indices]
-            logits = self.forward.logits(examples)
-            total += self.forward.loss(logits, examples).cpu()
-            right += int((logits.argmax(1) == self.forward.targets(examples)).sum())
+            for logits, targets in self.memory.chunks.of(examples):
+                total += functional.cross_entropy(logits, targets, reduction="sum").cpu()
+                right += int((logits.argmax(1) == targets).sum())
         return {"loss": total.item() if total.isfinite() else None, "right": right}, NOTHING
 
     @torch.no_grad()
     def likeliest(self, body: Json) -> tuple[Json, torch.Tensor]:
         """The likeliest token at each target of one example."""
-        return {"tokens": self.forward.logits(body["examples"]).argmax(1).tolist()}, NOTHING
+        return {"tokens": [token for logits, _ in self.memory.chunks.of(body["examples"]) for token in logits.argmax(1).tolist()]}, NOTHING
 
     def next(self, body: Json) -> tuple[Json, torch.Tensor]:
         self.decoder = self.decoder or Decoder(self.forward, body["cached"])
@@ -127,7 +122,8 @@ class Session:
         logging.disable_progress_bar()
         warnings.simplefilter("ignore")
         self.device = torch.device(options["device"] or ("cuda" if usable_gpu() else "cpu"))
-        self.bf16 = options["bf16"] and (self.device.type == "cpu" or torch.cuda.get_device_capability(self.device) >= (8, 0))
+        self.dtype = mixed_type(self.device) if options["bf16"] else torch.float32
+        torch.backends.cuda.matmul.allow_fp16_reduced_precision_reduction = False  # partial sums could overflow
         torch.backends.cudnn.allow_tf32 = False  # float32 means float32
         self.loaded: Loaded | None = None
 
@@ -137,7 +133,7 @@ class Session:
         result = NOTHING
         if word == "hello":
             versions = ", ".join(f"{name} {metadata.version(name)}" for name in ("torch", "transformers", "peft"))
-            answer = {"software": f"{versions} on {self.device}, {'bf16' if self.bf16 else 'float32'}"}
+            answer = {"software": f"{versions} on {self.device}, {TYPE_NAMES[self.dtype]}"}
         elif word == "check":
             config = checkpoint.configuration(body["config"])
             if body.get("images"):
@@ -150,7 +146,7 @@ class Session:
             answer = {"model": describe(body["source"], body["keepsHead"])}
         elif word == "load":
             torch.set_num_threads(body["threads"])
-            self.loaded = Loaded(body, values, self.device, self.bf16)
+            self.loaded = Loaded(body, values, self.device, self.dtype)
         elif word == "unload":
             self.loaded = None
             release()

@@ -35,7 +35,7 @@ def adapted_parameter(name: str) -> str:
 
 
 class Tuned:
-    def __init__(self, order: Json, first_values: torch.Tensor, device: torch.device, bf16: bool) -> None:
+    def __init__(self, order: Json, first_values: torch.Tensor, device: torch.device, mixed: bool) -> None:
         quantized = order["base"] == "nf4"
         if quantized:
             nf4.require(device)
@@ -58,7 +58,7 @@ class Tuned:
         checkpoint.require_filled(unfilled - {place["name"] for place in order["bindings"] if not place["adds"]})
         in_float32 = list(known) if order["base"] == "float32" else [name for name in names if name in known]
         del known  # it would keep each parameter that is replaced
-        placement.place(self.model, device, in_float32, bf16=bf16, quantized=quantized)
+        placement.place(self.model, device, in_float32, mixed=mixed, quantized=quantized)
         self.adapted = [name.removesuffix(".lora_A.weight") for name in names if ".lora_A." in name]
         self.adapter: Any = None
         if self.adapted:
@@ -83,9 +83,13 @@ class Tuned:
         for binding in self.trained:
             binding.assign(flat)
 
-    def add_gradient(self, loss: torch.Tensor, flat: torch.Tensor) -> None:
-        """Nothing is kept on the parameters, so no gradient reaches the next record's, even after an error."""
-        gradients = torch.autograd.grad(loss, [binding.parameter for binding in self.trained], allow_unused=True)
-        for binding, gradient in zip(self.trained, gradients, strict=True):
+    def add_gradient(self, scaled_loss: torch.Tensor, scale: float, flat: torch.Tensor, *inputs: torch.Tensor) -> tuple[torch.Tensor, ...]:
+        """Returns the gradients of `inputs`, which are still scaled.
+
+        Nothing is kept on the parameters, so no gradient reaches the next record's, even after an error.
+        """
+        gradients = torch.autograd.grad(scaled_loss, [*inputs, *(binding.parameter for binding in self.trained)], allow_unused=True)
+        for binding, gradient in zip(self.trained, gradients[len(inputs) :], strict=True):
             if gradient is not None:
-                binding.ours(flat).add_(binding.theirs(gradient.contiguous()))
+                binding.ours(flat).add_(binding.theirs(gradient.contiguous()), alpha=1 / scale)
+        return gradients[: len(inputs)]

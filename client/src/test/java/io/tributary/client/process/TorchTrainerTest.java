@@ -368,6 +368,27 @@ class TorchTrainerTest {
   }
 
   @Test
+  void float16InChunksStaysNearTheReferenceAndAnOverflowCostsNoStep() throws IOException {
+    String python = System.getenv("TRIBUTARY_TEST_TRANSFORMERS");
+    assumeTrue(
+        python != null, "TRIBUTARY_TEST_TRANSFORMERS names no PyTorch with float16 on a CPU");
+    Path script = directory.resolve("float16-python");
+    Path engine = Path.of("src/test/python/float16_engine.py").toAbsolutePath();
+    Files.writeString(script, "#!/bin/sh\nexec '%s' '%s'\n".formatted(python, engine));
+    assertThat(script.toFile().setExecutable(true)).isTrue();
+    EngineRules rules =
+        read("{kind: pytorch, device: cpu, python: " + script + "}", EngineRules.class);
+    JobSpec job = job("model: {preset: llama-tiny, SMALL}", GRADIENT);
+    LocalUpdate expected = train(reference(job), job);
+    try (LocalTrainer half =
+        TorchTrainer.choose(rules, reference(job), 1, directory.resolve("float16"))) {
+      assertThat(distance(train(half, job), expected)).as("first scale").isBetween(1e-4, 1e-2);
+      assertThat(distance(train(half, job), expected)).as("second scale").isBetween(1e-4, 1e-2);
+      assertThat(distance(train(half, job), expected)).as("float32").isLessThan(1e-5);
+    }
+  }
+
+  @Test
   void itPassesItsTrialWhateverPrecisionTheSiteTrainsIn() {
     assumeInstalled();
     assertThat(EngineTrials.INSTALLED.pyTorch(rules(", precision: bf16"), DEVICE).toString())

@@ -327,6 +327,11 @@ class TorchEngineTest {
     "checkpointing_keeps_less_and_gives_the_same_bits, gemma2",
     "checkpointing_keeps_less_and_gives_the_same_bits, t5",
     "a_full_device_halves_the_micro_batch_and_leaves_no_partial_gradient, gemma2",
+    "a_full_device_takes_logits_in_chunks_with_the_same_results, gemma2",
+    "a_full_device_takes_logits_in_chunks_with_the_same_results, t5",
+    "a_full_device_takes_logits_in_chunks_with_the_same_results, qwen2",
+    "a_gpu_without_bfloat16_takes_float16_and_keeps_small_gradients, qwen2",
+    "an_overflow_of_float16_costs_no_step_and_leaves_no_trace_in_the_next, qwen2",
     "another_error_is_not_tried_again, gemma2",
     "the_trial_has_the_whole_context_and_turns_checkpointing_on_before_it_fails, gemma2"
   })
