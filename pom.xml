@@ -97,6 +97,8 @@
     <nd4j.version>1.0.0-M2.1</nd4j.version>
     <javacpp.version>1.5.7</javacpp.version>
     <cuda.version>11.6-8.3-1.5.7</cuda.version>
+    <!-- Of the jar with NVIDIA's libraries, for the profile cuda-libraries. -->
+    <cuda.libraries.sha256>faad12ecab5affa7090c1e61b156dc3c89dfc8aaab36f2f23c1ad9a9e48ddaa8</cuda.libraries.sha256>
     <openblas.version>0.3.19-1.5.7</openblas.version>
     <!-- ND4J's backend: three artifacts swapped together, so that nothing else differs on a GPU.
          The platform and the CPU build come from the profiles below. -->
@@ -965,6 +967,7 @@
       </activation>
       <properties>
         <natives.platform>windows-x86_64</natives.platform>
+        <cuda.libraries.sha256>bc56fe5991adef796fe7924ea475992f86793f95a590c6b49ecbe927f60364c3</cuda.libraries.sha256>
         <nd4j.cpu.classifier>windows-x86_64-onednn-avx2</nd4j.cpu.classifier>
       </properties>
     </profile>

@@ -17,6 +17,7 @@ set "maven=%root%mvnw.cmd"
 for %%m in (mvn.cmd) do if not "%%~$PATH:m"=="" set "maven=%%~$PATH:m"
 set "profile="
 if exist "%root%cli\target\tributary\lib\engine\nd4j-cuda-*.jar" set "profile=-Pcuda"
+if exist "%root%cli\target\tributary\lib\engine\cuda-*-redist.jar" set "profile=-Pcuda -Pcuda-libraries"
 pushd "%root%"
 call "%maven%" -B -ntp -Dwheel.skip=true -Dmaven.test.skip=true %profile% %TRIBUTARY_MAVEN_ARGS% package 1>&2
 if errorlevel 1 (

@@ -285,6 +285,50 @@
 
   <profiles>
     <profile>
+      <!-- With -Pcuda: NVIDIA's libraries, in the versions that ND4J was built with. JavaCPP unpacks and loads them. -->
+      <id>cuda-libraries</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.bytedeco</groupId>
+          <artifactId>cuda</artifactId>
+          <version>${cuda.version}</version>
+          <classifier>${natives.platform}-redist</classifier>
+          <scope>runtime</scope>
+        </dependency>
+      </dependencies>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>cuda-libraries</id>
+                <phase>prepare-package</phase>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <rules>
+                    <requireProperty>
+                      <property>nd4j.blas</property>
+                      <regex>cuda</regex>
+                      <regexMessage>The profile cuda-libraries needs the profile cuda: use -Pcuda,cuda-libraries.</regexMessage>
+                    </requireProperty>
+                    <requireFileChecksum>
+                      <file>${settings.localRepository}/org/bytedeco/cuda/${cuda.version}/cuda-${cuda.version}-${natives.platform}-redist.jar</file>
+                      <type>sha256</type>
+                      <checksum>${cuda.libraries.sha256}</checksum>
+                    </requireFileChecksum>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- The archive of classes is written and used by the POSIX launcher alone. -->
       <id>windows-build</id>
       <activation>

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.net.httpserver.HttpServer;
 import io.tributary.common.store.Sha256;
+import io.tributary.simulation.LoopbackPort;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -102,12 +103,13 @@ class SurroundingsIT {
         directory.resolve("mvn"),
         """
         #!/bin/sh
-        case "$*" in *-Pcuda*) backend=cuda ;; *) backend=native ;; esac
+        case "$*" in *-Pcuda,cuda-libraries*) backend=cuda-libraries ;; *-Pcuda*) backend=cuda ;; *) backend=native ;; esac
         echo $backend >>builds
         mkdir -p cli/target && cd cli/target && rm -rf tributary
         [ -z "$FAILS" ] || exit 1
         mkdir -p tributary/bin tributary/lib/engine
         touch tributary-cli-1.jar tributary/lib/engine/nd4j-$backend-1.jar
+        [ $backend != cuda-libraries ] || touch tributary/lib/engine/cuda-1-redist.jar
         echo '#!/bin/sh' >tributary/bin/tributary && chmod +x tributary/bin/tributary
         """);
     assertThat(
@@ -121,10 +123,44 @@ class SurroundingsIT {
                 TRIBUTARY_MAVEN_ARGS=-P-cuda sh tributary
                 sh tributary
                 TRIBUTARY_MAVEN_ARGS=-Pcuda sh tributary
+                TRIBUTARY_MAVEN_ARGS=-Pcuda,cuda-libraries sh tributary
+                touch -t 200001010000 cli/target/*.jar; sh tributary
                 """))
         .contains("building for CUDA");
     assertThat(Files.readAllLines(directory.resolve("builds")))
-        .containsExactly("cuda", "cuda", "native", "cuda");
+        .containsExactly("cuda", "cuda", "native", "cuda", "cuda-libraries", "cuda-libraries");
+  }
+
+  /** An empty file in the place of ND4J's CUDA back end makes this build take itself for one. */
+  @Test
+  void aSiteWithoutAWorkingGpuSaysSoAndFetchesNoBase() throws Exception {
+    TinyChatModel.write(directory.resolve("tiny"), null);
+    Files.writeString(
+        directory.resolve("job.yaml"),
+        "{name: a, rounds: 1, model: {from: tiny}, round: {cohort: 1}}");
+    Files.writeString(directory.resolve("a.txt"), "A paragraph.\n\n".repeat(2000));
+    Path backend = Files.createDirectories(directory.resolve("cuda/org/nd4j/linalg/jcublas"));
+    Files.createFile(backend.resolve("JCublasBackend.class"));
+    String script =
+        """
+        at='{host: 127.0.0.1, port: %d}'
+        tls() { echo "tls: {certificate: pki/$1.pem, key: pki/$1-key.pem, ca: pki/ca.pem}"; }
+        echo "{listen: $at, admin: {port: 0}, home: home, $(tls coordinator)}" >c.yaml
+        echo "{coordinator: $at, data: a.txt, home: site, $(tls sites/a/site)}" >s.yaml
+        "$T" certs init --host 127.0.0.1; "$T" certs issue --site a
+        export TRIBUTARY_JAVA_OPTS=-XX:TieredStopAtLevel=1
+        "$T" coordinator start --config c.yaml --job job.yaml >log 2>&1 & coordinator=$!
+        TRIBUTARY_JAVA_OPTS="$TRIBUTARY_JAVA_OPTS -Xbootclasspath/a:cuda" TRIBUTARY_CACHE=site/cache "$T" client start --config s.yaml & site=$!
+        until grep GPU log || ! kill -0 $coordinator || ! kill -0 $site; do sleep 0.1; done
+        kill $coordinator $site || true; wait
+        """;
+    String said = sh(script.formatted(LoopbackPort.free()));
+    assertThat(directory.resolve("log"))
+        .as(said)
+        .content()
+        .contains("no working GPU", "{backend: cpu}");
+    assertThat(sh("find home -type f -path '*/bases/*'")).isNotEmpty();
+    assertThat(sh("find site -type f -path '*/bases/*'")).isEmpty();
   }
 
   @Test

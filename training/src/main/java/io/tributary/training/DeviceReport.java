@@ -71,7 +71,7 @@ public record DeviceReport(
       throw new IllegalStateException(
           "ND4J's backend cannot start ("
               + NativeFailure.explain(e)
-              + "): a build with -Pcuda needs NVIDIA's driver, CUDA 11.6 and cuDNN 8; a build"
+              + "): a build with -Pcuda needs NVIDIA's driver and libraries (docs/how-to/gpu.md); a build"
               + " without it needs the natives of this platform",
           e);
     }

@@ -17,6 +17,7 @@ import io.tributary.training.engine.Precision;
 import io.tributary.training.finetune.FineTuningEngine;
 import io.tributary.training.finetune.MemoryNeed;
 import io.tributary.training.jobs.JobOutline;
+import io.tributary.training.natives.GpuSupport;
 import io.tributary.training.natives.PlatformSupport;
 import io.tributary.training.torch.TorchEngine;
 import io.tributary.training.torch.TorchRuntime;
@@ -102,6 +103,9 @@ public final class PretrainedEngines implements LanguageModelEngine.Factory, Aut
     if (model.base() != null) {
       try {
         PlatformSupport.require(model.base().vision() == null);
+        if (backend.onGpu() && !goesToPyTorch(model)) {
+          GpuSupport.require();
+        }
       } catch (UserErrorException e) {
         throw new TaskRefusedException(e.getMessage(), Outlook.UNSUITED.cause(e));
       }
@@ -146,6 +150,22 @@ public final class PretrainedEngines implements LanguageModelEngine.Factory, Aut
             || TuningRules.quantizesBase(model)
         ? MemoryNeed.Engine.PYTORCH_CPU
         : MemoryNeed.Engine.of(backend);
+  }
+
+  /** With {@code auto}, a PyTorch without transformers leaves the model to DL4J. */
+  private boolean goesToPyTorch(ModelConfig model) {
+    if (needsPyTorch(model)) {
+      return true;
+    }
+    if (prefersPyTorch && !installed) {
+      try {
+        runtime.require();
+        installed = true;
+      } catch (TaskRefusedException e) {
+        return false;
+      }
+    }
+    return prefersPyTorch;
   }
 
   private boolean needsPyTorch(ModelConfig model) {

@@ -44,6 +44,9 @@ public final class NativeFailure {
       return Optional.of(
           "the system does not execute it where it was unpacked, as on a noexec mount: set TRIBUTARY_CACHE to a directory that allows it");
     }
+    if (said.contains("libcuda.so.1: cannot open")) {
+      return Optional.of("it needs the system library libcuda.so.1: install NVIDIA's driver");
+    }
     return MISSING
         .matcher(said)
         .results()
