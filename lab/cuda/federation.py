@@ -83,7 +83,7 @@ def main() -> None:
     program, directory = sys.argv[1], Path(sys.argv[2]).resolve()
     pki = directory / "pki"
     for words in (["init"], ["issue", "--site", "north"], ["issue", "--site", "south"]):
-        subprocess.run([program, "certs", *words, "--dir", pki], check=True, stdout=subprocess.DEVNULL)
+        subprocess.run([program, "certs", *words, "--dir", pki], check=True, capture_output=True)
 
     with Federation(program, directory / "gpu", pki) as gpus:
         gpus.site("north")

@@ -71,7 +71,8 @@ void multiply(const std::vector<float>& a, const std::vector<float>& b, float al
       const float factor = b[j * k + l];
       for (int64_t i = 0; i < m; i++) sums[i] += a[l * m + i] * factor;
     }
-    for (int64_t i = 0; i < m; i++) result[i] = alpha * sums[i] + (beta == 0 ? 0 : beta * result[i]);
+    for (int64_t i = 0; i < m; i++)
+      result[i] = alpha * sums[i] + (beta == 0 ? 0 : beta * result[i]);
   }
 }
 
@@ -123,7 +124,8 @@ int cublasGemmStridedBatchedEx(Handle* handle, int transa, int transb, int m, in
   variable("OPERATIONS") += operations;
   if (factors != Type::Float32) variable("OPERATIONS_IN_16_BITS") += operations;
   if (rounds) variable("OPERATIONS_ROUNDED_BY_CUBLAS") += operations;
-  const float scale = factors != Type::Float32 && variable("SPOIL_16_BITS") ? 1.1F * *alpha : *alpha;
+  const float scale =
+      factors != Type::Float32 && variable("SPOIL_16_BITS") ? 1.1F * *alpha : *alpha;
   for (int i = 0; i < batchCount; i++) {
     const auto left = a.read(i, factors, handle->stream);
     const auto right = b.read(i, factors, handle->stream);

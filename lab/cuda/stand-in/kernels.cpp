@@ -131,7 +131,8 @@ float maximum(const Values& x) { return x.empty() ? 0 : std::ranges::max(x); }
 void maxOfRows(const Call& call) {
   const Shape rows = call.shape(1), row = call.shape(2);
   Values maxima;
-  rows.forEach([&](int64_t, int64_t start) { maxima.push_back(maximum(call.read(0, row, start))); });
+  rows.forEach(
+      [&](int64_t, int64_t start) { maxima.push_back(maximum(call.read(0, row, start))); });
   call.write(maxima, 5, call.shape(6));
 }
 

@@ -136,29 +136,24 @@ class ModuleRulesTest {
     for (JavaClass each : classes.that(resideInAPackage(backend))) {
       String outer = each.getName().substring(backend.length() + 1).replaceFirst("\\$.*", "");
       for (JavaAccess<?> call : each.getAccessesFromSelf()) {
-        String target = call.getTargetOwner().getSimpleName() + "." + call.getName();
-        boolean onlyShapes =
-            target.matches(
-                "INDArray.(get|reshape|permute|shape|equalShapes|size|rank|length|dataType|close)"
-                    + "|(NDArrayIndex|DataType).*");
-        boolean ofOps =
-            outer.equals("Ops")
-                && call.getTargetOwner().getPackageName().startsWith("org.nd4j.linalg.api.ops");
-        if (resideInAnyPackage(MATHS).test(call.getTargetOwner())
-            && !(onlyShapes || ofOps || outer.equals("Transfers"))) {
-          calls.add(outer + ": " + target);
+        String owner = call.getTargetOwner().getSimpleName();
+        boolean transfers = owner.endsWith("Device") && call.getName().matches("upload|download");
+        boolean isNative =
+            resideInAnyPackage(MATHS).test(call.getTargetOwner()) && !owner.equals("DataType");
+        if (transfers
+            ? !outer.matches("Transfers|HostDevice")
+            : isNative
+                && !outer.matches("Natives|Allocation|Kernels|Transfers|(Host|Cuda)Device")) {
+          calls.add(outer + ": " + owner + "." + call.getName());
         }
       }
     }
     assertThat(calls)
         .containsExactly(
             "Nd4jBackend: AffinityManager.getDeviceForCurrentThread",
-            "Nd4jBackend: NativeOps.getDeviceTotalMemory",
-            "Nd4jBackend: NativeOpsHolder.getDeviceNativeOps",
-            "Nd4jBackend: NativeOpsHolder.getInstance",
+            "Nd4jBackend: NativeOps.getDeviceFreeMemory",
             "Nd4jBackend: Nd4j.getAffinityManager",
-            "Nd4jTensor: Nd4j.createUninitializedDetached",
-            "Ops: Nd4j.getExecutioner");
+            "Nd4jTensor: ArrayOptionsHelper.setOptionBit");
   }
 
   @Test
