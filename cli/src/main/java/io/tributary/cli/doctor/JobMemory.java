@@ -1,6 +1,7 @@
 package io.tributary.cli.doctor;
 
 import io.tributary.client.SiteConfig;
+import io.tributary.client.internal.terms.ComputeChoices;
 import io.tributary.client.process.EngineRules;
 import io.tributary.client.process.PretrainedEngines;
 import io.tributary.client.train.TaskRefusedException;
@@ -10,6 +11,7 @@ import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.runtime.MemoryLimits;
 import io.tributary.training.GpuCard;
 import io.tributary.training.backend.BackendKind;
+import io.tributary.training.engine.Precision;
 import io.tributary.training.finetune.MemoryNeed;
 import io.tributary.training.jobs.JobOutline;
 import io.tributary.training.pretrained.internal.formats.StoredTypes;
@@ -64,7 +66,9 @@ record JobMemory(
     MemoryNeed.Engine engine = PretrainedEngines.expected(rules, job.model(), backend(site));
     return of(
         job,
-        job.toTrain(engine),
+        ComputeChoices.precision(site.training().precision()) == Precision.INT8
+            ? job.toTrain(engine).withInt8Copy(job.model(), 1)
+            : job.toTrain(engine),
         engine == MemoryNeed.Engine.PYTORCH_GPU && GpuCard.installed().isEmpty()
             ? Optional.of(
                 "engine.device is "

@@ -65,6 +65,17 @@ public interface Backend extends AutoCloseable {
    */
   void linear(List<Matmul> terms, @Nullable Tensor start, Tensor result);
 
+  /**
+   * The same within a training step, where a frozen matrix (out, in) may be rounded to int8.
+   *
+   * @param keepsCopy whether there is memory for the rounded matrix. Otherwise it is rounded in
+   *     each call, to the same bits
+   */
+  default void frozenLinear(
+      List<Matmul> terms, @Nullable Tensor start, boolean keepsCopy, Tensor result) {
+    linear(terms, start, result);
+  }
+
   /** The embedding lookup: writes row {@code rows[i]} of the table to row i, or adds it there. */
   void gatherRows(Tensor table, int[] rows, boolean accumulate, Tensor result);
 

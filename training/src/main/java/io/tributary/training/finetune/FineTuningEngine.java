@@ -49,6 +49,10 @@ public final class FineTuningEngine implements HeadEncoder {
   public FineTuningEngine(TransformerConfig config, BackendKind kind, Precision precision) {
     this(config, open(config, kind, precision), KeptActivations.ALL);
     this.kept = GpuMemory.plan(config, kind);
+    MemoryNeed need =
+        MemoryNeed.of(config, StoredTypes.of(config), MemoryNeed.Engine.of(kind), Long.MAX_VALUE);
+    int engines = Math.max(1, Runtime.getRuntime().availableProcessors() / ComputeThreads.count());
+    space.keepsInt8Copy = !need.withInt8Copy(config, engines).equals(need);
   }
 
   /**

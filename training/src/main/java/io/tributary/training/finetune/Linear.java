@@ -29,11 +29,20 @@ final class Linear {
   /** Whether W is stored (out, in), as the token embedding is. */
   private final boolean transposed;
 
+  /**
+   * A head stays exact: the gradient of its logits has a few large values among many small ones.
+   */
+  private final boolean frozenInBlock;
+
   private Tensor input;
   private Tensor lowRank; // (N, r): the scale times input · A
   private Tensor gradLowRank; // (N, r): the gradient of input · A
 
   Linear(Workspace space, String name) {
+    this(space, name, false);
+  }
+
+  Linear(Workspace space, String name, boolean inBlock) {
     this.space = space;
     this.backend = space.backend;
     this.name = name;
@@ -45,6 +54,7 @@ final class Linear {
     this.loraScale =
         loraA == null ? 0 : (float) (space.config.tuning().alpha() / space.config.tuning().rank());
     this.transposed = tied || weight.transposed();
+    this.frozenInBlock = inBlock && weight.transposed() && weight.gradient() == null;
     this.outputs = transposed ? weight.value().rows() : weight.value().columns();
   }
 
@@ -68,7 +78,7 @@ final class Linear {
     if (bias != null && accumulate) {
       backend.add(bias.value(), output);
     }
-    backend.linear(terms, accumulate ? output : bias == null ? null : bias.value(), output);
+    multiply(terms, accumulate ? output : bias == null ? null : bias.value(), output);
     return output;
   }
 
@@ -96,9 +106,18 @@ final class Linear {
       terms.add(new Matmul(gradLowRank, loraA.value(), Transpose.SECOND, 1));
     }
     if (gradInput != null) {
-      backend.linear(terms, accumulate ? gradInput : null, gradInput);
+      multiply(terms, accumulate ? gradInput : null, gradInput);
     }
     return gradInput;
+  }
+
+  /** Passes that keep no activations give what is reported, so they use the true base. */
+  private void multiply(List<Matmul> terms, Tensor start, Tensor result) {
+    if (frozenInBlock && space.kept != KeptActivations.NONE) {
+      backend.frozenLinear(terms, start, space.keepsInt8Copy, result);
+    } else {
+      backend.linear(terms, start, result);
+    }
   }
 
   /** The second half; no other layer may come between. */

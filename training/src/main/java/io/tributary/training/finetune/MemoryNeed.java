@@ -11,6 +11,7 @@ import io.tributary.training.backend.KeyValueCache;
 import io.tributary.training.pretrained.internal.formats.StoredTypes;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The memory that a model with a base takes, known before anything is loaded.
@@ -93,6 +94,29 @@ public record MemoryNeed(
   /** The same on a GPU with so much memory. */
   public MemoryNeed onGpuOf(long bytes) {
     return new MemoryNeed(work, sharedBytes, nativeBytes, heapBytes, engine, bytes);
+  }
+
+  /**
+   * The same with an int8 copy of the blocks' frozen matrices, if that fits beside so many engines.
+   * Without the copy, int8 gives the same bits more slowly, so it never makes a model too large.
+   */
+  public MemoryNeed withInt8Copy(TransformerConfig model, int engines) {
+    if (engine != Engine.DL4J || model.tuning().kind() == TuningRules.Kind.HEAD_ONLY) {
+      return this;
+    }
+    long copy =
+        blockMatrices(model)
+            .filter(tensor -> !tensor.trainable())
+            .mapToLong(TensorSpec::size)
+            .sum();
+    MemoryNeed more = new MemoryNeed(work, sharedBytes + copy, nativeBytes, heapBytes);
+    return more.objection(engines, MemoryLimits.here()).isEmpty() ? more : this;
+  }
+
+  private static Stream<TensorSpec> blockMatrices(TransformerConfig model) {
+    return model.wholeLayout().tensors().stream()
+        .filter(tensor -> tensor.shape().size() == 2 && model.isInBase(tensor.name()))
+        .filter(tensor -> IN_A_BLOCK.matcher(tensor.name()).find());
   }
 
   /**
@@ -189,12 +213,7 @@ public record MemoryNeed(
 
   /** The matrices of the blocks have 4 bits and a scale for every 64; all else stays as stored. */
   private static long quantizedBytes(TransformerConfig model, StoredTypes base) {
-    long rounded =
-        model.wholeLayout().tensors().stream()
-            .filter(tensor -> tensor.shape().size() == 2 && model.isInBase(tensor.name()))
-            .filter(tensor -> IN_A_BLOCK.matcher(tensor.name()).find())
-            .mapToLong(TensorSpec::size)
-            .sum();
+    long rounded = blockMatrices(model).mapToLong(TensorSpec::size).sum();
     double keptShare = 1 - (double) rounded / base.values();
     return rounded / 2 + rounded / 64 + Math.round(keptShare * base.bytes());
   }

@@ -40,9 +40,13 @@ final class Sublayer {
     this.role = attends ? "attention" : "feedforward";
     this.preNorm = space.config.norm().before();
     this.norm = new Norm(space, layer, attends ? names.attentionNorm() : names.feedForwardNorm());
-    this.first = new Linear(space, attends ? names.attentionInput() : names.feedForwardInput());
+    this.first =
+        new Linear(
+            space,
+            attends ? names.attentionInput() : names.feedForwardInput(),
+            /* inBlock= */ true);
     String output = attends ? names.attentionOutput() : names.feedForwardOutput();
-    this.second = new Linear(space, output);
+    this.second = new Linear(space, output, /* inBlock= */ true);
     Weight factors = space.weight(Patches.layerScale(output));
     this.scale = factors == null ? null : new LayerScale(space, layer, role, factors);
     this.mixedWidth = attends ? space.config.attentionWidth() : space.config.feedForwardWidth();

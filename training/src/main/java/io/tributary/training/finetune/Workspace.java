@@ -32,6 +32,9 @@ final class Workspace implements AutoCloseable {
   /** By the next forward pass. */
   KeptActivations kept = KeptActivations.NONE;
 
+  /** Whether the memory has room for the frozen matrices in int8 too. */
+  boolean keepsInt8Copy;
+
   private final Map<String, Weight> weights = new HashMap<>();
   private final List<Tensor> constants = new ArrayList<>();
   private FrozenWeights frozen;

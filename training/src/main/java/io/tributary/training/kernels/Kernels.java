@@ -60,4 +60,21 @@ public interface Kernels {
 
   /** To the nearest bfloat16, and to the even one of two, as processors round. */
   void narrow(float[] values, int from, short[] bits, int n);
+
+  /**
+   * One step of a Hadamard transform, from x into y: it mixes the values that lie a distance apart,
+   * four at a time. The step keeps lengths, and is its own inverse.
+   *
+   * @param n a multiple of four times the distance
+   */
+  void hadamard(float[] x, float[] y, int distance, int n);
+
+  /** The largest absolute value of the first n; NaN if one is NaN. */
+  float maxAbs(float[] x, int n);
+
+  /** Writes the lowest byte of x · scale + zero, rounded to the nearest integer. */
+  void quantize(float[] x, float scale, int zero, byte[] into, int n);
+
+  /** Writes (sums − offsets) · scale. */
+  void dequantize(int[] sums, int[] offsets, float scale, float[] into, int n);
 }

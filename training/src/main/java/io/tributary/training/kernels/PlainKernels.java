@@ -4,6 +4,9 @@ import java.nio.ByteBuffer;
 
 /** For any Java and processor, and for lengths that do not fill a vector. */
 class PlainKernels implements Kernels {
+  /** Adding it rounds to an integer, which then stands in the lowest bits. */
+  static final float TO_INTEGER = 0x1.8p23f;
+
   @Override
   public int panelWidth() {
     return 16;
@@ -179,5 +182,41 @@ class PlainKernels implements Kernels {
       sum += (lanes[at + i] + lanes[at + i + 1]) + (lanes[at + i + 2] + lanes[at + i + 3]);
     }
     return sum;
+  }
+
+  @Override
+  public void hadamard(float[] x, float[] y, int distance, int n) {
+    for (int first = 0; first < n; first += 4 * distance) {
+      for (int i = first; i < first + distance; i++) {
+        float half =
+            ((x[i] + x[i + distance]) + (x[i + 2 * distance] + x[i + 3 * distance])) * 0.5f;
+        for (int at = i; at < i + 4 * distance; at += distance) {
+          y[at] = half - x[at];
+        }
+      }
+    }
+  }
+
+  @Override
+  public float maxAbs(float[] x, int n) {
+    float max = 0;
+    for (int i = 0; i < n; i++) {
+      max = Math.max(max, Math.abs(x[i]));
+    }
+    return max;
+  }
+
+  @Override
+  public void quantize(float[] x, float scale, int zero, byte[] into, int n) {
+    for (int i = 0; i < n; i++) {
+      into[i] = (byte) Float.floatToRawIntBits(x[i] * scale + (TO_INTEGER + zero));
+    }
+  }
+
+  @Override
+  public void dequantize(int[] sums, int[] offsets, float scale, float[] into, int n) {
+    for (int i = 0; i < n; i++) {
+      into[i] = (sums[i] - offsets[i]) * scale;
+    }
   }
 }

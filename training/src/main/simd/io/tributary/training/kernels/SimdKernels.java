@@ -2,13 +2,17 @@ package io.tributary.training.kernels;
 
 import static jdk.incubator.vector.FloatVector.broadcast;
 import static jdk.incubator.vector.FloatVector.fromArray;
+import static jdk.incubator.vector.VectorOperators.I2B;
+import static jdk.incubator.vector.VectorOperators.I2F;
 import static jdk.incubator.vector.VectorOperators.I2S;
 import static jdk.incubator.vector.VectorOperators.LSHL;
 import static jdk.incubator.vector.VectorOperators.LSHR;
+import static jdk.incubator.vector.VectorOperators.MAX;
 import static jdk.incubator.vector.VectorOperators.S2I;
 
 import java.nio.ByteBuffer;
 import java.util.Objects;
+import jdk.incubator.vector.ByteVector;
 import jdk.incubator.vector.FloatVector;
 import jdk.incubator.vector.IntVector;
 import jdk.incubator.vector.ShortVector;
@@ -31,6 +35,8 @@ final class SimdKernels extends PlainKernels {
   private static final VectorSpecies<Short> SHORTS = NativeVectors.SHORTS;
   private static final int LANES = FLOATS.length();
   private static final int WIDTH = 2 * LANES;
+  private static final VectorSpecies<Byte> BYTES =
+      LANES == 16 ? ByteVector.SPECIES_128 : ByteVector.SPECIES_64;
 
   /** Values that are added as floats before their sum joins a double. */
   private static final int RUN = 512;
@@ -354,6 +360,72 @@ final class SimdKernels extends PlainKernels {
     }
     for (int i = whole; i < n; i++) {
       bits[i] = narrowed(values[from + i]);
+    }
+  }
+
+  /** The last vector of each run may overlap the one before it. */
+  @Override
+  public void hadamard(float[] x, float[] y, int distance, int n) {
+    if (distance < LANES) {
+      super.hadamard(x, y, distance, n);
+      return;
+    }
+    for (int first = 0; first < n; first += 4 * distance) {
+      for (int done = 0; done < distance; done += LANES) {
+        int i = first + Math.min(done, distance - LANES);
+        FloatVector a = fromArray(FLOATS, x, i);
+        FloatVector b = fromArray(FLOATS, x, i + distance);
+        FloatVector c = fromArray(FLOATS, x, i + 2 * distance);
+        FloatVector d = fromArray(FLOATS, x, i + 3 * distance);
+        FloatVector half = a.add(b).add(c.add(d)).mul(0.5f);
+        half.sub(a).intoArray(y, i);
+        half.sub(b).intoArray(y, i + distance);
+        half.sub(c).intoArray(y, i + 2 * distance);
+        half.sub(d).intoArray(y, i + 3 * distance);
+      }
+    }
+  }
+
+  /** Without their signs, floats have the order of their bits, and NaN comes last. */
+  @Override
+  public float maxAbs(float[] x, int n) {
+    if (n % LANES != 0) {
+      return super.maxAbs(x, n);
+    }
+    IntVector max = IntVector.broadcast(INTS, 0);
+    for (int i = 0; i < n; i += LANES) {
+      max =
+          max.max(
+              ((IntVector) fromArray(FLOATS, x, i).reinterpretShape(INTS, 0))
+                  .and(Integer.MAX_VALUE));
+    }
+    return Float.intBitsToFloat(max.reduceLanes(MAX));
+  }
+
+  @Override
+  public void quantize(float[] x, float scale, int zero, byte[] into, int n) {
+    if (n % LANES != 0 || BYTES.length() != LANES) {
+      super.quantize(x, scale, zero, into, n);
+      return;
+    }
+    for (int i = 0; i < n; i += LANES) {
+      IntVector bits =
+          (IntVector)
+              fromArray(FLOATS, x, i).mul(scale).add(TO_INTEGER + zero).reinterpretShape(INTS, 0);
+      ((ByteVector) bits.convertShape(I2B, BYTES, 0)).intoArray(into, i);
+    }
+  }
+
+  @Override
+  public void dequantize(int[] sums, int[] offsets, float scale, float[] into, int n) {
+    if (n % LANES != 0) {
+      super.dequantize(sums, offsets, scale, into, n);
+      return;
+    }
+    for (int i = 0; i < n; i += LANES) {
+      IntVector exact =
+          IntVector.fromArray(INTS, sums, i).sub(IntVector.fromArray(INTS, offsets, i));
+      ((FloatVector) exact.convertShape(I2F, FLOATS, 0)).mul(scale).intoArray(into, i);
     }
   }
 }

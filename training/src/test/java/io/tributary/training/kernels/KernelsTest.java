@@ -119,4 +119,33 @@ class KernelsTest {
     Simd.KERNELS.tile(a, 1, panel, 37, found, 3);
     assertThat(found).isDeepEqualTo(expected);
   }
+
+  @Property(seed = "1")
+  void aHadamardStepKeepsLengthsAndUndoesItselfAndIntegersAreTheNearest(
+      @ForAll @IntRange(min = 1, max = 40) int distance) {
+    int n = 12 * distance;
+    float[] x = draw(new Random(n), n);
+    int[] sums = new Random(n).ints(n, -9999, 9999).toArray();
+    for (Kernels kernels : BOTH) {
+      float[] mixed = new float[n];
+      float[] back = new float[n];
+      kernels.hadamard(x, mixed, distance, n);
+      kernels.hadamard(mixed, back, distance, n);
+      assertThat(back).containsExactly(x, within(1e-5f));
+      assertThat(mixed[0])
+          .isCloseTo((x[distance] + x[2 * distance] + x[3 * distance] - x[0]) / 2, within(1e-5f));
+      assertThat(kernels.dot(mixed, mixed, n)).isCloseTo(kernels.dot(x, x, n), within(1e-2f));
+
+      byte[] bytes = new byte[n];
+      kernels.quantize(x, 20, 128, bytes, n);
+      kernels.dequantize(sums, IntStream.range(0, n).toArray(), 0.5f, back, n);
+      assertThat(IntStream.range(0, n))
+          .allMatch(i -> Byte.toUnsignedInt(bytes[i]) == 128 + Math.rint(20 * x[i]))
+          .allMatch(i -> back[i] == (sums[i] - i) / 2f);
+      assertThat((double) kernels.maxAbs(x, n))
+          .isEqualTo(IntStream.range(0, n).mapToDouble(i -> Math.abs(x[i])).max().orElseThrow());
+      back[distance] = Float.NaN;
+      assertThat(kernels.maxAbs(back, n)).isNaN();
+    }
+  }
 }

@@ -12,6 +12,7 @@ import io.tributary.training.backend.RecordPacking;
 import io.tributary.training.backend.RotaryAngles;
 import io.tributary.training.backend.Sequence;
 import io.tributary.training.backend.Tensor;
+import io.tributary.training.backend.Transpose;
 import io.tributary.training.backend.cpu.Matmuls.Term;
 import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.LogitLoss;
@@ -29,6 +30,7 @@ public final class CpuBackend implements Backend, RecordPacking {
   private final ScratchMatrices scratch = new ScratchMatrices();
   private final boolean packs;
   private Matmuls matmuls;
+  private @Nullable Int8Matmuls int8;
 
   CpuBackend(TransformerConfig config, Matmuls matmuls, boolean generates) {
     this.config = config;
@@ -41,7 +43,10 @@ public final class CpuBackend implements Backend, RecordPacking {
 
   /** For gradients and logits of batches. */
   public static CpuBackend forTraining(TransformerConfig config, Precision precision) {
-    return new CpuBackend(config, Processor.matmuls(precision, config.width()), false);
+    CpuBackend backend =
+        new CpuBackend(config, Processor.matmuls(precision, config.width()), false);
+    backend.int8 = Processor.takesInt8(precision) ? new Int8Matmuls() : null;
+    return backend;
   }
 
   /** For a few tokens at a time, with parameters that do not change. */
@@ -147,6 +152,24 @@ public final class CpuBackend implements Backend, RecordPacking {
   @Override
   public void linear(List<Matmul> terms, @Nullable Tensor start, Tensor result) {
     matmuls.layer(terms.stream().map(CpuBackend::term).toList(), (Matrix) start, (Matrix) result);
+  }
+
+  @Override
+  public void frozenLinear(
+      List<Matmul> terms, @Nullable Tensor start, boolean keepsCopy, Tensor result) {
+    Term frozen = term(terms.get(0));
+    boolean forward = frozen.transpose() == Transpose.SECOND;
+    if (int8 == null) {
+      linear(terms, start, result);
+      return;
+    }
+    frozen.requireFitting((Matrix) result);
+    Int8Weight weight = keepsCopy ? frozen.b().rounded() : new Int8Weight(frozen.b());
+    int8.multiply(frozen.a(), weight, forward, (Matrix) start, (Matrix) result);
+    if (!keepsCopy) {
+      weight.free();
+    }
+    terms.stream().skip(1).forEach(adapter -> matmul(adapter, true, result));
   }
 
   private static Term term(Matmul operands) {
@@ -263,5 +286,8 @@ public final class CpuBackend implements Backend, RecordPacking {
   public void close() {
     scratch.free();
     parameters.free();
+    if (int8 != null) {
+      int8.free();
+    }
   }
 }

@@ -8,6 +8,7 @@ import java.util.Arrays;
 import java.util.Objects;
 import org.bytedeco.javacpp.FloatPointer;
 import org.bytedeco.javacpp.Pointer;
+import org.jspecify.annotations.Nullable;
 
 /** Rows of floats in a {@link Storage}, or a block of another matrix. */
 final class Matrix implements Tensor {
@@ -25,6 +26,7 @@ final class Matrix implements Tensor {
 
   private final Storage values;
   private final int offset;
+  private @Nullable Int8Weight rounded;
 
   private Matrix(Storage values, int offset, int rows, int columns, int stride) {
 
@@ -298,8 +300,19 @@ final class Matrix implements Tensor {
     }
   }
 
+  /** The int8 copy of a frozen weight. It is made at the first call, and engines share it. */
+  synchronized Int8Weight rounded() {
+    if (rounded == null) {
+      rounded = new Int8Weight(this);
+    }
+    return rounded;
+  }
+
   @Override
-  public void free() {
+  public synchronized void free() {
+    if (rounded != null) {
+      rounded.free();
+    }
     values.free();
   }
 }

@@ -16,6 +16,8 @@ import org.bytedeco.dnnl.dnnl_primitive;
 import org.bytedeco.dnnl.dnnl_primitive_desc;
 import org.bytedeco.dnnl.dnnl_stream;
 import org.bytedeco.dnnl.global.dnnl;
+import org.bytedeco.javacpp.BytePointer;
+import org.bytedeco.javacpp.IntPointer;
 import org.bytedeco.javacpp.PointerScope;
 
 /**
@@ -25,6 +27,7 @@ import org.bytedeco.javacpp.PointerScope;
 final class OneDnn {
   private static final boolean CUDA_BUILD = BackendKind.builtForCuda();
   private static final dnnl_engine ENGINE = new dnnl_engine();
+  private static final IntPointer NO_OFFSET = new IntPointer(new int[] {0});
 
   static {
     check(dnnl.dnnl_engine_create(ENGINE, dnnl.dnnl_cpu, 0));
@@ -77,6 +80,40 @@ final class OneDnn {
                     accumulate ? 1 : 0,
                     c.pointer(),
                     c.stride)));
+  }
+
+  /** Writes c (m, n) from dense unsigned bytes a (m, k) and signed bytes b. */
+  static void integerGemm(
+      int m,
+      int n,
+      int k,
+      BytePointer a,
+      BytePointer b,
+      boolean transposed,
+      int strideB,
+      IntPointer c,
+      int strideC) {
+    alone(
+        () ->
+            check(
+                dnnl.dnnl_gemm_u8s8s32(
+                    (byte) 'N',
+                    (byte) (transposed ? 'T' : 'N'),
+                    (byte) 'F',
+                    m,
+                    n,
+                    k,
+                    1,
+                    a,
+                    k,
+                    (byte) 0,
+                    b,
+                    strideB,
+                    (byte) 0,
+                    0,
+                    c,
+                    strideC,
+                    NO_OFFSET)));
   }
 
   /**

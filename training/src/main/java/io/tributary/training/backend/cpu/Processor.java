@@ -37,6 +37,11 @@ public final class Processor {
         : Bfloat16Matmuls.emulated(plain);
   }
 
+  /** Whether training multiplies with frozen weights in int8. */
+  static boolean takesInt8(Precision precision) {
+    return precision == Precision.INT8 && hasOneDnn();
+  }
+
   private static boolean rounds(Precision precision, int width) {
     return switch (precision) {
       case AUTO, AUTO_WITHOUT_INT8 -> width >= WORTH_ROUNDING && hasBfloat16();
@@ -51,9 +56,11 @@ public final class Processor {
         .formatted(
             hasOneDnn() ? "oneDNN" : "OpenBLAS",
             Simd.available() ? "Vector API" : "plain loops",
-            !rounds(precision, WORTH_ROUNDING)
-                ? "float32"
-                : hasBfloat16() ? "bfloat16" : "emulated bfloat16");
+            takesInt8(precision)
+                ? "int8"
+                : !rounds(precision, WORTH_ROUNDING)
+                    ? "float32"
+                    : hasBfloat16() ? "bfloat16" : "emulated bfloat16");
   }
 
   /** The best rate of a product whose factors stay in the caches, in operations a second. */
