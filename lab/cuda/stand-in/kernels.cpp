@@ -137,6 +137,8 @@ void maxOfRows(const Call& call) {
 }
 
 void maxOfVector(const Call& call) {
+  constexpr int64_t COUNTER = 8192;  // where the real kernel counts its finished blocks
+  if (!call.skips && call.entry(7, COUNTER) != 0) fault("race: a reduction's counter is not zero");
   call.write({maximum(call.read(0, call.shape(1)))}, 3, call.shape(4));
 }
 

@@ -188,9 +188,11 @@ public final class PretrainedEngines implements LanguageModelEngine.Factory, Aut
     }
     LanguageModelEngine engine =
         ModelEngines.dl4j(model, batchSize, forTraining, precision, backend);
-    if (model.base() != null) {
+    if (engine instanceof FineTuningEngine tuned) {
       LOG.info(
-          "fine-tuning with backend={} ({})", backend, ModelEngines.describe(backend, precision));
+          "fine-tuning with backend={} ({})",
+          backend,
+          tuned.describeNd4j().orElseGet(() -> ModelEngines.describe(backend, precision)));
     }
     if (engine instanceof FineTuningEngine tuned && tuned.recomputes()) {
       LOG.info(

@@ -70,7 +70,12 @@ public final class FineTunedDecoder implements DecodingEngine {
     this.space = GpuMemory.explained(config, () -> new Workspace(config, backend));
     this.backbone = new Backbone(space);
     this.head = new Head(space);
-    space.load(parameters, KeptActivations.NONE);
+    try {
+      GpuMemory.run(config, () -> space.load(parameters, KeptActivations.NONE));
+    } catch (RuntimeException e) {
+      space.close();
+      throw e;
+    }
     space.parameters.release();
   }
 
@@ -167,9 +172,13 @@ public final class FineTunedDecoder implements DecodingEngine {
     List<KeyValueCache> old = past;
     past = spare;
     spare = old;
-    for (int s = 0; s < parents.length; s++) {
-      past.get(s).assign(old.get(parents[s]));
-    }
+    GpuMemory.run(
+        config,
+        () -> {
+          for (int s = 0; s < parents.length; s++) {
+            past.get(s).assign(old.get(parents[s]));
+          }
+        });
   }
 
   @Override

@@ -83,6 +83,13 @@ public final class FineTuningEngine implements HeadEncoder {
     };
   }
 
+  /** Where and in which type ND4J multiplies; empty on the CPU's own back end. */
+  public Optional<String> describeNd4j() {
+    return space.backend instanceof Nd4jBackend nd4j
+        ? Optional.of(nd4j.describe())
+        : Optional.empty();
+  }
+
   /** Whether a step computes activations again, because they would not all fit. */
   public boolean recomputes() {
     return kept == KeptActivations.BLOCK_INPUTS;

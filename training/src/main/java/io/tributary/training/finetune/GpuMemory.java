@@ -12,8 +12,7 @@ import org.jspecify.annotations.NullMarked;
 /** How much of a GPU an engine can have, and what we say when that is too little. */
 @NullMarked
 final class GpuMemory {
-  /** cuBLAS loads kernels and allocates its workspace when it is first used. */
-  private static final long RESERVE_BYTES = 256L << 20;
+  private static final long FREE_STEP_MIB = 256;
 
   private GpuMemory() {}
 
@@ -28,7 +27,7 @@ final class GpuMemory {
     if (kind.onGpu()) {
       MemoryNeed need = MemoryNeed.toAnswer(model, base, engine);
       long held = need.gpuBytes() - need.nativeBytes(); // by CUDA and by the base
-      limit = held + Nd4jBackend.freeGpuBytes() - RESERVE_BYTES;
+      limit = held + Nd4jBackend.freeGpuBytes() - Nd4jBackend.CUBLAS_BYTES;
     }
     return MemoryNeed.keptActivations(model, base, engine, limit);
   }
@@ -42,20 +41,32 @@ final class GpuMemory {
     }
   }
 
-  /** The message leaves the site, so its numbers follow from the job and never from a batch. */
+  /** The same for work without a result. */
+  static void run(TransformerConfig model, Runnable work) {
+    try {
+      work.run();
+    } catch (GpuFullException e) {
+      throw declined(model, e);
+    }
+  }
+
+  /**
+   * The message leaves the site, so the need follows from the job. The free memory is rounded,
+   * because ND4J's tables depend on the batches that it has seen.
+   */
   private static UserErrorException declined(TransformerConfig model, GpuFullException cause) {
     MemoryNeed least =
         MemoryNeed.of(
             model, StoredTypes.of(model), MemoryNeed.Engine.ND4J_GPU, /* gpuLimitBytes= */ 0);
     return UserErrorException.failed(
-        ("the GPU is full: %s needs %d MiB for its base and up to %d MiB more to compute, and %d MiB are free."
+        ("the GPU is full: %s needs %d MiB for its base and up to %d MiB more to compute, and less than %d MiB are free."
                 + " End other programs on the GPU (nvidia-smi lists them), take a smaller model or shorter texts,"
                 + " or use the CPU by TRIBUTARY_BACKEND=cpu or training.backend in a site's file")
             .formatted(
                 model.base(),
                 (least.sharedBytes() >> 20) + 1,
                 (least.nativeBytes() >> 20) + 1,
-                Nd4jBackend.freeGpuBytes() >> 20),
+                ((Nd4jBackend.freeGpuBytes() >> 20) / FREE_STEP_MIB + 1) * FREE_STEP_MIB),
         cause);
   }
 }

@@ -21,6 +21,9 @@ import org.nd4j.nativeblas.OpaqueLaunchContext;
  * tensor cores.
  */
 final class CudaDevice implements Device {
+  /** The blocks of a reduction count themselves in this part of a buffer that ND4J never clears. */
+  private static final int REDUCTION_BYTES = 128 << 10;
+
   private final int index = Nd4j.getAffinityManager().getDeviceForCurrentThread();
   private final cublasContext blas = new cublasContext();
   private final PointerPointer<Pointer> launchContext = new PointerPointer<>(32).zero();
@@ -59,6 +62,7 @@ final class CudaDevice implements Device {
         .put(5, Natives.OPS.lcScalarPointer(context));
     stream = new CUstream_st(new PointerPointer<>(addressOfStream).get(0));
     checkBlas(cublas.cublasSetStream_v2(blas, stream));
+    checkCuda(cudart.cudaMemsetAsync(launchContext.get(4), 0, REDUCTION_BYTES, stream));
     owner = Thread.currentThread();
   }
 
@@ -224,7 +228,11 @@ final class CudaDevice implements Device {
     check("CUDA", status, cudart.cudaErrorMemoryAllocation);
   }
 
-  private static void checkBlas(int status) {
+  /** Without memory for its kernels, cuBLAS also says that it is not initialized, or has failed. */
+  private void checkBlas(int status) {
+    if (status != 0 && Natives.OPS.getDeviceFreeMemory(index) < Nd4jBackend.CUBLAS_BYTES) {
+      throw new GpuFullException();
+    }
     check("cuBLAS", status, cublas.CUBLAS_STATUS_ALLOC_FAILED);
   }
 

@@ -36,6 +36,9 @@ public final class Nd4jBackend implements Backend {
    */
   public static final int MAX_TEMPORARY = 1 << 25;
 
+  /** What cuBLAS may take for its kernels and its workspace when it is first used. */
+  public static final long CUBLAS_BYTES = 256L << 20;
+
   /** ND4J keeps an index for each shape of a softmax, so sequences are padded to few lengths. */
   private static final int LENGTH_STEP = 32;
 
@@ -104,6 +107,11 @@ public final class Nd4jBackend implements Backend {
         precision == Precision.FLOAT32
             || (precision != Precision.BFLOAT16 && width < MIN_ROUNDED_WIDTH);
     return exact ? TensorCores.NONE : TensorCoreTrial.passed(device);
+  }
+
+  /** How this back end multiplies, in a few words. */
+  public String describe() {
+    return (kind().onGpu() ? "on the GPU, " : "on the CPU, ") + cores;
   }
 
   /** How this precision multiplies on the calling thread's device, in a few words. Loads ND4J. */
@@ -199,7 +207,7 @@ public final class Nd4jBackend implements Backend {
         throw UserErrorException.failed(
             "the base has a weight of "
                 + weights[i]
-                + ", but this GPU multiplies in float16, which ends at 65,504: state the precision float32");
+                + ", but this GPU multiplies in float16, which ends at 65,504: state the precision float32, or set TRIBUTARY_BACKEND=cpu");
       }
     }
   }

@@ -138,7 +138,7 @@ class GpuMemoryRehearsal {
       } catch (UserErrorException e) {
         assertThat(e)
             .hasMessageMatching(
-                "the GPU is full: .* needs 1 MiB .* 0 MiB are free. End other programs.*");
+                "the GPU is full: .* needs 1 MiB .* 256 MiB are free. End other programs.*");
         outcomes.add("declined");
       }
       assertThat(StandIn.DEVICE_BYTES.get()).isLessThanOrEqualTo(idle);
