@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.common.algorithm.ServerOptimizer;
 import io.tributary.common.algorithm.Yogi;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.RoundRules;
 import io.tributary.lab.faults.Fault.Trigger;
 import io.tributary.lab.faults.process.FakeProcess;
@@ -101,17 +102,30 @@ class SimulationTest {
         .contains(Violation.Promise.SLOW_WORK_COUNTS);
   }
 
+  @Test
+  @Tag("slow")
+  void aMaskedJobWhoseKeysComeTooLateIsKeptForAResume() {
+    RoundRules rules = RoundRules.builder().cohort(3).evaluationDeadlineMillis(1L).build();
+
+    assertThat(serve(Schedule.job(1, 1, rules).withMasks(), List.of()).outcome())
+        .containsIgnoringCase("paused (too few sites finished round 0 in time");
+  }
+
   private static Outcome withSlowSite(RoundRules.Builder rules) {
+    return serve(Schedule.job(1, 1, rules.build()), List.of(new Fault.SlowSite(1, 700_000)));
+  }
+
+  private static Outcome serve(JobSpec job, List<Fault> faults) {
     return Simulation.run(
         new Schedule(
             Schedule.STUDIES,
-            2,
+            job.round().cohort(),
             false,
             false,
             false,
             Schedule.Keeping.PLAIN,
-            Schedule.job(1, 1, rules.build()),
-            List.of(new Fault.SlowSite(1, 700_000)),
+            job,
+            faults,
             900_000),
         Build.SOUND,
         0);
