@@ -6,6 +6,7 @@ import io.tributary.common.runtime.ResidentMemory;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.ledger.ModelRow;
 import io.tributary.coordinator.round.SiteTasks;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -82,7 +83,9 @@ final class JobReporter {
             .map(RoundRecord::modelDigest)
             .or(() -> published.map(ModelRow::digest))
             .orElse(null),
-        head.map(model -> model.weights().toAbsolutePath().getParent().toString()).orElse(null),
+        head.map(model -> model.weights().toAbsolutePath().getParent())
+            .map(Path::toString)
+            .orElse(null),
         context.gateway().bytesUp(),
         context.gateway().bytesDown(),
         seconds(),
