@@ -38,7 +38,7 @@ public final class DatasetOpening<T> {
   /**
    * Makes the first attempt, however long it takes.
    *
-   * @throws UserErrorException if the data set cannot be used
+   * @throws io.tributary.common.config.UserErrorException if the data set cannot be used
    */
   public void openNow() {
     opened = open.get();
