@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("slow")
 class FlippedBitTest {
-  private static final int FLIPS = 540;
+  private static final int FLIPS = 560;
   private static final int FAST_FLIPS = 50;
   private static final StartOptions DISCARDING = new StartOptions(true, CrashPoint.NONE);
 

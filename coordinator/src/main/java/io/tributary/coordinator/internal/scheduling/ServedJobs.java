@@ -452,7 +452,7 @@ public final class ServedJobs implements Jobs {
   private void rested(Job job, Optional<JobSummary> summary, Throwable broken) {
     if (broken != null) {
       fail(broken);
-    } else {
+    } else if (!suspending || row(job.runId()).state().isEnded()) { // else a round may still write
       kept.update(row(job.runId()));
     }
     onOwner(
