@@ -76,6 +76,15 @@ class Quick(Case):
             self.assertRaisesRegex(tributary.Error, "failed: too few", tributary.Federation.follow, federation, "j")
         self.assertEqual(said.getvalue(), "job j: waiting (waits for south)\njob j: running\n")
 
+    def test_a_submission_whose_answer_is_lost_succeeds_unless_the_name_was_taken(self) -> None:
+        lost, taken = tributary.Error("no answer"), tributary.Error("this home already has a job j, running")
+        lost.__cause__ = TimeoutError()
+        federation = tributary.Federation("http://127.0.0.1")
+        with mock.patch("time.sleep"), mock.patch.object(federation, "_ask") as ask:
+            ask.side_effect = [[], lost, taken, [{"job": "j"}], lost, taken]
+            self.assertEqual(federation.submit({"name": "j"}), "j")
+            self.assertRaisesRegex(tributary.Error, "already has", federation.submit, {"name": "j"})
+
     def test_the_one_file_says_what_needs_the_package(self):
         with self.assertRaisesRegex(tributary.Error, "aggregate= needs the installed package"):
             simulate(aggregate=max)

@@ -279,7 +279,10 @@ class FineTuningDefaultsTest {
     JobSpec oldest = open.choices().get(open.fallbacks().size());
     assertThat(oldest.model().head().poolsDirectly()).isFalse();
     assertThat(oldest.local().epochs()).isOne();
-    assertThat(KnownFallbacks.of(open.job())).isEqualTo(open.fallbacks());
+    assertThat(KnownFallbacks.of(open.job())).isEqualTo(open);
+    assertThat(JobChanges.apply(open, List.of(), Map.of("round.quorum", "1")).openKeys())
+        .containsExactly("round.cohort");
+    assertThat(JobChanges.apply(open, List.of(), Map.of("round.cohort", "5")).openKeys()).isEmpty();
     assertThat(Submission.read(open.toJson(), "the job")).isEqualTo(open);
     assertThat(StoredJobs.continued(file, open.job(), name -> oldest)).isEqualTo(oldest);
     assertThat(JobChanges.apply(open, List.of(), Map.of("rounds", "7")).fallbacks())

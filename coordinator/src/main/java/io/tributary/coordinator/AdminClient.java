@@ -51,6 +51,7 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
@@ -121,19 +122,24 @@ public final class AdminClient implements JobReader {
 
   /** The same; {@code uploaded} hears how many bytes of the base model have arrived. */
   public JobView submit(JobSpec job, LongConsumer uploaded) {
-    return submit(job, KnownFallbacks.of(job), uploaded);
+    Submission known = KnownFallbacks.of(job);
+    return submit(job, known.fallbacks(), known.openKeys(), uploaded);
   }
 
   /**
    * The same with fallbacks: if a site is too old for the job, the first that all sites can do
    * runs.
+   *
+   * @param openKeys those of {@code round.cohort} and {@code round.quorum} that the coordinator
+   *     sets by the sites that accept the job
    */
-  public JobView submit(JobSpec job, List<JobSpec> fallbacks, LongConsumer uploaded) {
+  public JobView submit(
+      JobSpec job, List<JobSpec> fallbacks, Set<String> openKeys, LongConsumer uploaded) {
     if (job.model().base() != null) {
       upload(job.model().base(), uploaded);
       Histories.ofBase(job.model().base()).ifPresent(this::upload);
     }
-    Submission submission = new Submission(job, fallbacks);
+    Submission submission = new Submission(job, fallbacks, openKeys);
     return new RepeatedSubmission(SUBMISSION_PATIENCE, Duration.ofSeconds(1))
         .submit(job.name(), this::jobs, () -> as(offer("/v1/jobs", submission), JobView.class));
   }
@@ -154,9 +160,7 @@ public final class AdminClient implements JobReader {
         }
         return answer;
       } catch (UserErrorException e) {
-        if (submission.fallbacks().isEmpty()
-            || !plain.hasNext()
-            || !e.getMessage().contains("unknown key ")) {
+        if (submission.isPlain() || !plain.hasNext() || !e.getMessage().contains("unknown key ")) {
           throw e;
         }
         sent = plain.next();
@@ -167,14 +171,22 @@ public final class AdminClient implements JobReader {
 
   /** The fallbacks of a job that are older than what it runs with. */
   public List<JobSpec> fallbacks(String name) {
+    return submission(name).fallbacks();
+  }
+
+  /** The keys that a job has left to the coordinator. */
+  public Set<String> openKeys(String name) {
+    return submission(name).openKeys();
+  }
+
+  private Submission submission(String name) {
     try {
       return Submission.read(
-              get(path(name) + "/fallbacks").toString().getBytes(StandardCharsets.UTF_8),
-              "job " + name)
-          .fallbacks();
+          get(path(name) + "/fallbacks").toString().getBytes(StandardCharsets.UTF_8),
+          "job " + name);
     } catch (UserErrorException e) {
       if (e.getMessage().equals(NO_FALLBACKS)) {
-        return List.of();
+        return new Submission(spec(name), List.of());
       }
       throw e;
     }
@@ -266,13 +278,15 @@ public final class AdminClient implements JobReader {
 
   /** Asks every connected site whether it could take part in a job. */
   public SortedMap<String, SiteCheck> check(JobSpec job) {
-    return check(job, KnownFallbacks.of(job));
+    Submission known = KnownFallbacks.of(job);
+    return check(job, known.fallbacks(), known.openKeys());
   }
 
   /** The same for the job or fallback that would run now. */
-  public SortedMap<String, SiteCheck> check(JobSpec job, List<JobSpec> fallbacks) {
+  public SortedMap<String, SiteCheck> check(
+      JobSpec job, List<JobSpec> fallbacks, Set<String> openKeys) {
     SortedMap<String, SiteCheck> answers = new TreeMap<>();
-    offer("/v1/check", new Submission(job, fallbacks))
+    offer("/v1/check", new Submission(job, fallbacks, openKeys))
         .properties()
         .forEach(site -> answers.put(site.getKey(), as(site.getValue(), SiteCheck.class)));
     return answers;

@@ -1,6 +1,7 @@
 package io.tributary.coordinator;
 
 import io.tributary.common.base.KnownFallbacks;
+import io.tributary.common.base.Submission;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.coordinator.internal.scheduling.FatalErrors;
@@ -10,6 +11,7 @@ import io.tributary.coordinator.job.JobSummary;
 import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
@@ -46,15 +48,24 @@ public final class CoordinatorProcess {
       Optional<JobSpec> job,
       Clock clock,
       Consumer<CoordinatorServer> started) {
-    return run(config, options, job, job.map(KnownFallbacks::of).orElse(List.of()), clock, started);
+    Optional<Submission> known = job.map(KnownFallbacks::of);
+    return run(
+        config,
+        options,
+        job,
+        known.map(Submission::fallbacks).orElse(List.of()),
+        known.map(Submission::openKeys).orElse(Set.of()),
+        clock,
+        started);
   }
 
-  /** The same with the job's fallbacks, as in {@link Jobs#submit(JobSpec, List, String)}. */
+  /** The same with the job's fallbacks, as in {@link Jobs#submit(JobSpec, List, Set, String)}. */
   public static Optional<JobSummary> run(
       CoordinatorConfig config,
       CoordinatorServer.StartOptions options,
       Optional<JobSpec> job,
       List<JobSpec> fallbacks,
+      Set<String> openKeys,
       Clock clock,
       Consumer<CoordinatorServer> started) {
     CountDownLatch ended = new CountDownLatch(1);
@@ -76,7 +87,8 @@ public final class CoordinatorProcess {
       Runtime.getRuntime().addShutdownHook(onSignal);
       started.accept(server);
       CompletableFuture<JobSummary> end =
-          job.map(spec -> endOf(server, spec, fallbacks)).orElseGet(CompletableFuture::new);
+          job.map(spec -> endOf(server, new Submission(spec, fallbacks, openKeys)))
+              .orElseGet(CompletableFuture::new);
       CompletableFuture<Void> done = end.thenCompose(summary -> server.idle());
       CompletableFuture<Void> failure =
           server
@@ -97,10 +109,9 @@ public final class CoordinatorProcess {
     }
   }
 
-  private static CompletableFuture<JobSummary> endOf(
-      CoordinatorServer server, JobSpec job, List<JobSpec> fallbacks) {
+  private static CompletableFuture<JobSummary> endOf(CoordinatorServer server, Submission job) {
     ServedJobs jobs = server.servedJobs();
-    return jobs.submitOrGoOn(job, fallbacks).thenCompose(view -> jobs.ended(view.job()));
+    return jobs.submitOrGoOn(job).thenCompose(view -> jobs.ended(view.job()));
   }
 
   private static void awaitQuietly(CountDownLatch ended) {

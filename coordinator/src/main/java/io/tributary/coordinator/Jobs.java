@@ -5,6 +5,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.JobSummary;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -41,9 +42,12 @@ public interface Jobs extends JobDesk {
   /**
    * The same with fallbacks: if a site is too old for the job, the first that all sites can do
    * runs.
+   *
+   * @param openKeys those of {@code round.cohort} and {@code round.quorum} that the coordinator
+   *     sets by the sites that accept the job
    */
   default CompletableFuture<JobView> submit(
-      JobSpec job, List<JobSpec> fallbacks, String submitter) {
+      JobSpec job, List<JobSpec> fallbacks, Set<String> openKeys, String submitter) {
     return submit(job, submitter);
   }
 

@@ -9,8 +9,10 @@ import io.tributary.common.audit.EventCommand;
 import io.tributary.common.base.NewDefault;
 import io.tributary.common.base.Submission;
 import io.tributary.common.base.UnresolvedJob;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.BaseModel;
+import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.receipts.Ed25519ReceiptSigner;
 import io.tributary.common.receipts.ReceiptSigner;
@@ -19,6 +21,7 @@ import io.tributary.common.tls.SiteName;
 import io.tributary.common.tls.TlsMaterial;
 import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.ClientMessages;
+import io.tributary.common.wire.SiteCheck;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireConnection;
 import io.tributary.common.wire.WireLimits;
@@ -38,9 +41,12 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
@@ -56,12 +62,14 @@ import org.junit.jupiter.api.io.TempDir;
 /** What a serving coordinator does about absent and declining sites, in virtual time. */
 class LostSitesTest {
   private static final long DAY_MILLIS = 86_400_000;
+  private static final String UNDECIDED = "its steward has not decided yet";
   private static ReceiptSigner signer;
 
   @TempDir Path home;
   private final FakeTimer timer = new FakeTimer();
   private final MemoryLedger ledger = new MemoryLedger();
   private final Set<SiteName> enrolled = new HashSet<>();
+  private final Map<SiteName, Instant> expired = new HashMap<>();
   private CoordinatorCore core;
 
   /** It evaluates at once, and never finishes its training. */
@@ -71,6 +79,8 @@ class LostSitesTest {
     final WireListener listener;
     final WireConnection connection;
     String decline;
+    boolean undecided;
+    int minQuorum;
 
     Site(String name, List<String> capabilities, String decline) {
       this.decline = decline;
@@ -105,6 +115,13 @@ class LostSitesTest {
       heard.add(message);
       if (!message.getJobNews().getJobJson().isEmpty()) {
         answer(message.getJobNews().getRunId());
+      } else if (message.hasCheckRequest()) {
+        JobSpec job = JobSpec.fromJson(message.getCheckRequest().getJobJson().toByteArray());
+        String why =
+            undecided ? UNDECIDED : job.round().quorum() < minQuorum ? "least-cohort" : decline;
+        listener.control(
+            connection,
+            ClientMessages.checked(message.getCheckRequest().getId(), new SiteCheck(null, why)));
       } else if (message.hasTaskOffer()) {
         TaskId task = TaskId.fromProto(message.getTaskOffer().getKey());
         offers.add(task);
@@ -118,6 +135,10 @@ class LostSitesTest {
     }
 
     void answer(String run) {
+      if (undecided) {
+        listener.control(connection, ClientMessages.consent(run, Verdict.VERDICT_WAITS, UNDECIDED));
+        return;
+      }
       listener.control(
           connection,
           ClientMessages.consent(
@@ -167,6 +188,7 @@ class LostSitesTest {
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty()));
+    core.readExpiriesFrom(() -> expired);
     core.start(mode, () -> Set.copyOf(enrolled));
   }
 
@@ -534,7 +556,7 @@ class LostSitesTest {
             List.of(
                 job.without(NewDefault.Release.D3DFAFFE.unknownToSites())
                     .resolved(model, null, enrolled::size)));
-    now(core.jobs().submit(both.job(), both.fallbacks(), "operator lead"));
+    now(core.jobs().submit(both.job(), both.fallbacks(), both.openKeys(), "operator lead"));
     return both;
   }
 
@@ -595,6 +617,199 @@ class LostSitesTest {
     connect("south");
     timer.advance(fineTune("").job().round().startWaitMillis() + 60_000);
     assertThat(north.trainings()).isOne();
+  }
+
+  /** Submits a classifier with a solved head, from a machine that has counted two sites. */
+  private Submission submitOpen(String keys) throws IOException {
+    BaseModel base = new BaseModel("a", null, Sha256.hex(new byte[1]), 1, false, false);
+    Files.write(base.in(Files.createDirectories(home.resolve("bases"))), new byte[1]);
+    String yaml =
+        "{name: open, rounds: 1, model: {from: a, tuning: {kind: head-only}}, data: {classes: [a, b]}, %s}"
+            .formatted(keys);
+    UnresolvedJob job =
+        UnresolvedJob.of(yaml.getBytes(StandardCharsets.UTF_8), "the job").orElseThrow();
+    TransformerConfig model =
+        new TransformerConfig(256, 16, 1, 2, 24, 16)
+            .edit()
+            .head(
+                Kinds.create(
+                    HeadRules.class,
+                    Map.of(
+                        "kind",
+                        HeadRules.Kind.CLASSIFICATION,
+                        "classes",
+                        2,
+                        "pooling",
+                        HeadRules.Pooling.FAMILY)))
+            .base(base)
+            .build();
+    Submission open = new Submission(job.resolved(model, null, () -> 2), List.of(), job.openKeys());
+    now(core.jobs().submit(open.job(), open.fallbacks(), open.openKeys(), "operator lead"));
+    timer.advance(1_000);
+    return open;
+  }
+
+  private List<Site> connectAll(String... names) {
+    return Stream.of(names).map(this::connect).toList();
+  }
+
+  private int quorum() {
+    return now(core.jobs().spec("open")).round().quorum();
+  }
+
+  @Test
+  void anOpenCohortRunsAtTheMinorityThatHasTheDataAndGoesOnFromItsFile() throws IOException {
+    serve("a", "b", "c", "d", "e");
+    List<Site> sites = connectAll("a", "b", "c", "d", "e");
+    sites.subList(2, 5).forEach(site -> site.decline = "no such data set");
+    Submission file = submitOpen("");
+    assertThat(sites).extracting(Site::trainings).containsExactly(1L, 1L, 0L, 0L, 0L);
+    assertThat(quorum()).isEqualTo(2);
+    assertThat(now(core.servedJobs().submitOrGoOn(file)).state()).isEqualTo("running");
+  }
+
+  @Test
+  void anOpenCohortTakesASiteThatConnectsAfterTheSubmission() throws IOException {
+    serve("a", "b", "late", "never");
+    List<Site> sites = new ArrayList<>(connectAll("a", "b"));
+    submitOpen("");
+    timer.advance(20_000);
+    sites.add(connect("late"));
+    timer.advance(11_000);
+    assertThat(sites).extracting(Site::trainings).containsOnly(1L);
+    assertThat(now(core.jobs().spec("open")).round().cohort()).isEqualTo(4);
+  }
+
+  @Test
+  void anOpenCohortGrowsWithASiteThatIsEnrolledLater() throws IOException {
+    serve("a", "b");
+    List<Site> sites = new ArrayList<>(connectAll("a", "b"));
+    sites.forEach(site -> site.undecided = true);
+    submitOpen("local: {head: trained}");
+    now(core.jobs().pause("open"));
+    enrolled.add(new SiteName("new"));
+    sites.add(connect("new"));
+    sites.forEach(site -> site.undecided = false);
+    now(core.jobs().resume("open"));
+    timer.advance(1_000);
+    assertThat(sites).extracting(Site::trainings).containsOnly(1L);
+  }
+
+  @Test
+  void theQuorumIsNotLoweredBelowASitesPolicy() throws IOException {
+    serve("a", "b", "c", "d");
+    List<Site> sites = connectAll("a", "b", "c", "d");
+    sites.get(0).minQuorum = 3;
+    sites.get(3).decline = "no such data set";
+    submitOpen("");
+    assertThat(quorum()).isEqualTo(3);
+  }
+
+  @Test
+  void aStatedQuorumIsKeptWhenSitesDecline() throws IOException {
+    serve("a", "b", "c");
+    connectAll("a", "b", "c").get(2).decline = "no such data set";
+    submitOpen("round: {quorum: 3}");
+    timer.advance(3_000);
+    assertThat(view("open").state()).isEqualTo("failed");
+  }
+
+  /** Two of three stewards approve after a day. */
+  private List<Site> awaitLastSteward() throws IOException {
+    serve("a", "b", "c");
+    List<Site> sites = connectAll("a", "b", "c");
+    sites.forEach(site -> site.undecided = true);
+    submitOpen("");
+    timer.advance(DAY_MILLIS);
+    sites.subList(0, 2).forEach(this::approve);
+    timer.advance(590_000);
+    assertThat(view("open").reason()).startsWith("waits for c: its steward");
+    assertThat(sites).allMatch(site -> site.offers.isEmpty());
+    return sites;
+  }
+
+  private void approve(Site site) {
+    site.undecided = false;
+    site.answer(view("open").runId());
+    timer.advance(1_000);
+  }
+
+  @Test
+  void theFirstSolveIncludesASiteWhoseStewardApprovesLast() throws IOException {
+    List<Site> sites = awaitLastSteward();
+    approve(sites.get(2));
+    assertThat(sites).extracting(Site::trainings).containsOnly(1L);
+  }
+
+  @Test
+  void theWaitForTheLastStewardEnds() throws IOException {
+    List<Site> sites = awaitLastSteward();
+    timer.advance(11_000);
+    assertThat(sites).extracting(Site::trainings).containsExactly(1L, 1L, 0L);
+  }
+
+  @Test
+  void resumingStartsWithoutTheLastSteward() throws IOException {
+    List<Site> sites = awaitLastSteward();
+    now(core.jobs().resume("open"));
+    timer.advance(1_000);
+    assertThat(sites).extracting(Site::trainings).containsExactly(1L, 1L, 0L);
+  }
+
+  @Test
+  void statisticsOutlastTheDeclineOfTheFirstSiteToConnect() {
+    serve("north", "south", "west");
+    now(
+        core.jobs()
+            .submit(
+                JobSpec.fromYaml(
+                    "{name: study, objective: statistics, data: {columns: [age]}, round: {cohort: 3}}")));
+    var unused = new Site("north", Caller.KNOWN, "no such column");
+    timer.advance(60_000);
+    assertThat(view("study").state()).isEqualTo("running");
+    assertThat(connectAll("south", "west")).allMatch(site -> site.offers.size() == 1);
+  }
+
+  @Test
+  void theAnswerToAQueuedSubmissionNamesAnUnknownSite() {
+    serve("north");
+    connect("north");
+    submit("first", "sites: [north]");
+    JobSpec second =
+        Kinds.with(
+            Kinds.with(now(core.jobs().spec("first")), "name", "second"),
+            "sites",
+            List.of("north", "suoth"));
+    JobView answer = now(core.jobs().submit(second));
+    assertThat(answer.state()).isEqualTo("queued");
+    assertThat(Membership.strangersOf(answer)).containsOnlyKeys("suoth");
+  }
+
+  @Test
+  void anEventNamesALostSiteAndItsExpiredCertificateWhileTheQuorumHolds() throws IOException {
+    serve("north", "south", "west");
+    Path events = home.resolve("events.txt");
+    try (Audit audit =
+        new Audit(
+            home,
+            new EventCommand("cat >> '" + events + "'", home.toString()),
+            null,
+            Clock.systemUTC())) {
+      core.servedJobs().audit = audit;
+      List<Site> sites = connectAll("north", "south", "west");
+      submit("study", "round: {cohort: 3, quorum: 1}");
+      sites.subList(1, 3).forEach(Site::leave);
+      expired.put(new SiteName("west"), Instant.EPOCH);
+      timer.advance(10_000);
+      connect("south");
+      timer.advance(45_000);
+    }
+    assertThat(Files.readAllLines(events))
+        .singleElement()
+        .asString()
+        .startsWith(
+            "Job study goes on without west: not connected, and its certificate expired at 1970")
+        .doesNotContain("south");
   }
 
   @Test

@@ -14,6 +14,7 @@ import io.tributary.cli.progress.LiveLine;
 import io.tributary.cli.progress.PageLink;
 import io.tributary.cli.worker.PageWorker;
 import io.tributary.common.analysis.report.AnalysisReport;
+import io.tributary.common.base.Submission;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
@@ -34,6 +35,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -124,19 +126,22 @@ final class CoordinatorCommand extends Noun {
       } else {
         CtrlC.advise("Run the same command again, and unfinished jobs resume where they were.");
       }
+      Optional<Submission> submission = spelled.map(spec -> StoredJobs.withFallbacks(job, spec));
       Optional<JobSummary> summary =
           CoordinatorProcess.run(
               coordinator,
               new CoordinatorServer.StartOptions(discardDamaged, CrashPoint.NONE),
               spelled,
-              spelled
-                  .map(spec -> StoredJobs.withFallbacks(job, spec).fallbacks())
-                  .orElse(List.of()),
+              submission.map(Submission::fallbacks).orElse(List.of()),
+              submission.map(Submission::openKeys).orElse(Set.of()),
               Clock.systemUTC(),
               server -> {
                 PageWorker.serve(server);
                 PageLink.tell(out(), server.home(), open);
                 spelled.flatMap(spec -> new DataCoverage(spec).planned()).ifPresent(err()::println);
+                spelled
+                    .flatMap(spec -> new DataCoverage(spec).cutWeights())
+                    .ifPresent(err()::println);
                 LiveLine.show(line(server, spelled));
               });
       LiveLine.finish();

@@ -4,11 +4,13 @@ import io.tributary.certs.SiteRegister;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelConfig;
+import io.tributary.common.tls.PeerIdentity;
 import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.JobReader;
 import io.tributary.coordinator.SiteView;
 import io.tributary.coordinator.store.ImportedModels;
+import io.tributary.coordinator.store.StoredFallbacks;
 import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.jobs.StoredJobs;
 import java.io.PrintWriter;
@@ -20,7 +22,8 @@ import java.util.function.Supplier;
 
 /**
  * Reads a job for a coordinator. One with {@code model.from} that states no cohort takes all the
- * sites that there are.
+ * sites that accept it. Their number is only estimated here, for the defaults that depend on it;
+ * the coordinator sets the cohort when the job starts.
  */
 public final class DefaultCohort {
   private DefaultCohort() {}
@@ -45,8 +48,8 @@ public final class DefaultCohort {
   }
 
   /**
-   * For one that runs: its connected sites. Before two have come, those of its authority, if that
-   * is on this machine.
+   * For one that runs: its connected sites, or those of its authority if that is on this machine
+   * and has more.
    */
   public static JobSpec atSubmission(
       Path job, Supplier<AdminClient> coordinator, Optional<Path> config, PrintWriter notes) {
@@ -57,12 +60,12 @@ public final class DefaultCohort {
               int connected =
                   (int) coordinator.get().sites().stream().filter(SiteView::connected).count();
               return said(
-                  connected >= JobFiles.DEFAULT_SITES
-                      ? connected
-                      : config
+                  Math.max(
+                      connected,
+                      config
                           .map(CoordinatorConfig::read)
                           .map(DefaultCohort::enrolled)
-                          .orElse(JobFiles.DEFAULT_SITES),
+                          .orElse(JobFiles.DEFAULT_SITES)),
                   notes);
             });
     JobSpec fitted =
@@ -91,7 +94,13 @@ public final class DefaultCohort {
 
   private static Optional<Integer> earlier(String name, Path home) {
     try {
-      return Optional.of(JobReader.of(home).spec(name).round().cohort());
+      JobReader jobs = JobReader.of(home);
+      return Optional.of(
+          new StoredFallbacks(home)
+              .asSubmitted(jobs.job(name).job().runId(), jobs.spec(name))
+              .job()
+              .round()
+              .cohort());
     } catch (UserErrorException e) {
       return Optional.empty(); // a new home or a new job; the start reports anything else
     }
@@ -104,6 +113,10 @@ public final class DefaultCohort {
             ? 0
             : register.list().stream()
                 .filter(entry -> Set.of("valid", "invited").contains(entry.state()))
+                .filter(
+                    entry ->
+                        entry.certificate() == null
+                            || PeerIdentity.Person.of(entry.certificate()).isEmpty())
                 .map(SiteRegister.Entry::site)
                 .distinct()
                 .count();
@@ -111,7 +124,9 @@ public final class DefaultCohort {
   }
 
   private static int said(int sites, PrintWriter notes) {
-    notes.printf("The job states no round.cohort, so it is set for %d sites.%n", sites);
+    notes.printf(
+        "The job states no round.cohort, so it takes every site that accepts it. It plans for %d sites.%n",
+        sites);
     return sites;
   }
 }

@@ -205,6 +205,7 @@ final class JobCommand extends Noun {
           .submit(
               job,
               submission.fallbacks(),
+              submission.openKeys(),
               bytes ->
                   LiveLine.show(
                       "uploading the base model: %d of %d MB"
@@ -241,7 +242,8 @@ final class JobCommand extends Noun {
     public Integer call() {
       Submission submission = read(job);
       JobSpec spec = submission.job();
-      Map<String, SiteCheck> checks = coordinator().check(spec, submission.fallbacks());
+      Map<String, SiteCheck> checks =
+          coordinator().check(spec, submission.fallbacks(), submission.openKeys());
       long able = checks.values().stream().filter(check -> check.refusal() == null).count();
       output.print(
           checks,
@@ -249,14 +251,14 @@ final class JobCommand extends Noun {
             JobTexts.checks(out, checks, spec.protectsRecords());
             new DataCoverage(spec).cutWeights().ifPresent(out::println);
             out.printf(
-                "%n%s of %s %s sites could take part; round.quorum is %s. Nothing was"
-                    + " trained.%n",
+                "%n%s of %s %s sites could take part; %s %s. Nothing was" + " trained.%n",
                 able,
                 checks.size(),
                 spec.namedSites().isEmpty() ? "connected" : "named",
-                spec.round().quorum());
+                submission.takesAllSites() ? "the job needs at least" : "round.quorum is",
+                submission.minSites());
           });
-      return able >= spec.round().quorum() ? 0 : Kind.REFUSED.exitCode();
+      return able >= submission.minSites() ? 0 : Kind.REFUSED.exitCode();
     }
   }
 
@@ -440,9 +442,12 @@ final class JobCommand extends Noun {
       Usage.require(!print || !waiting.wanted, "--print submits nothing: leave out --wait");
       JobReader jobs = jobs();
       JobSpec stored = jobs.spec(source);
-      List<JobSpec> fallbacks =
-          print || stored.model().base() == null ? List.of() : coordinator().fallbacks(source);
-      Submission job = JobChanges.apply(new Submission(stored, fallbacks), unset, changes(jobs));
+      Submission original =
+          print || stored.model().base() == null
+              ? new Submission(stored, List.of())
+              : new Submission(
+                  stored, coordinator().fallbacks(source), coordinator().openKeys(source));
+      Submission job = JobChanges.apply(original, unset, changes(jobs));
       if (print) {
         out().print(ConfigReader.toYaml(job.job()));
         out().flush();

@@ -27,11 +27,11 @@ public final class KnownFallbacks {
   }
 
   /** Returns those of this very object. An equal job may come from a file that states more. */
-  public static List<JobSpec> of(JobSpec job) {
+  public static Submission of(JobSpec job) {
     return READ.stream()
         .filter(entry -> entry.job().refersTo(job))
         .findAny()
-        .map(entry -> entry.resolve().apply(job).fallbacks())
-        .orElse(List.of());
+        .map(entry -> entry.resolve().apply(job))
+        .orElseGet(() -> new Submission(job, List.of()));
   }
 }

@@ -3,29 +3,47 @@ package io.tributary.common.base;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.PrivacyRules;
+import io.tributary.common.job.RoundRules;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
+import org.slf4j.LoggerFactory;
 
 /**
  * A job, and what its file resolves to without the defaults that older sites cannot follow. Only
  * the submitter knows which keys were stated, and only the coordinator knows the sites.
  *
  * @param fallbacks for ever older releases
+ * @param openKeys those of {@link #COHORT} and {@link #QUORUM} that the file leaves to the
+ *     coordinator
  */
 @NullMarked
-public record Submission(JobSpec job, List<JobSpec> fallbacks) {
+public record Submission(JobSpec job, List<JobSpec> fallbacks, Set<String> openKeys) {
+  public static final String COHORT = "round.cohort";
+  public static final String QUORUM = "round.quorum";
+
+  private static final String OPEN_KEYS = "open-keys";
   private static final String KEY = "fallbacks";
   private static final int MAX_FALLBACKS = 16;
 
   /** Drops the fallbacks that change nothing. */
   public Submission {
+    openKeys = Set.copyOf(openKeys);
+    if (!Set.of(COHORT, QUORUM).containsAll(openKeys)
+        || (job.model().base() == null && !openKeys.isEmpty())) {
+      throw UserErrorException.usage(
+          "open-keys may name only round.cohort and round.quorum, in a job with a base model: leave it out");
+    }
     fallbacks = fallbacks.stream().filter(other -> !other.equals(job)).distinct().toList();
     for (JobSpec other : fallbacks) {
       if (job.model().base() == null
@@ -38,6 +56,52 @@ public record Submission(JobSpec job, List<JobSpec> fallbacks) {
     }
   }
 
+  /** For a job that states its cohort and quorum. */
+  public Submission(JobSpec job, List<JobSpec> fallbacks) {
+    this(job, fallbacks, Set.of());
+  }
+
+  /** Whether the job alone says everything. */
+  public boolean isPlain() {
+    return fallbacks.isEmpty() && openKeys.isEmpty();
+  }
+
+  /** Whether the cohort is every site that accepts the job. */
+  public boolean takesAllSites() {
+    return openKeys.contains(COHORT);
+  }
+
+  /** Returns the fewest sites with which the job can run. */
+  public int minSites() {
+    return takesAllSites() && openKeys.contains(QUORUM)
+        ? Math.max(
+            job.masksUpdates() ? PrivacyRules.FEWEST_MEMBERS : 1, job.aggregator().fewestUpdates())
+        : job.round().quorum();
+  }
+
+  /** Returns it with the cohort and quorum that the coordinator has found, if they were open. */
+  public Submission settledAs(RoundRules found) {
+    if (!takesAllSites()) {
+      return this;
+    }
+    int quorum = openKeys.contains(QUORUM) ? found.quorum() : job.round().quorum();
+    List<JobSpec> all =
+        choices().stream().map(each -> withCohort(each, found.cohort(), quorum)).toList();
+    return new Submission(all.get(0), all, openKeys);
+  }
+
+  /** Returns a job with these numbers, or unchanged if its other keys do not allow them. */
+  public static JobSpec withCohort(JobSpec job, int cohort, int quorum) {
+    try {
+      return Kinds.with(job, "round", job.round().withCohort(cohort, quorum));
+    } catch (IllegalArgumentException e) {
+      LoggerFactory.getLogger(Submission.class)
+          .warn(
+              "job={} keeps round.cohort {}: {}", job.name(), job.round().cohort(), e.getMessage());
+      return job;
+    }
+  }
+
   /** The job, and then its fallbacks. */
   public List<JobSpec> choices() {
     return Stream.concat(Stream.of(job), fallbacks.stream()).toList();
@@ -45,12 +109,13 @@ public record Submission(JobSpec job, List<JobSpec> fallbacks) {
 
   /** The job's JSON. Any fallbacks are its first key, each as a merge patch (RFC 7386). */
   public byte[] toJson() {
-    if (fallbacks.isEmpty()) {
+    if (isPlain()) {
       return job.toJson();
     }
     ObjectNode keys = tree(job);
     ObjectNode all = keys.objectNode();
     all.putArray(KEY).addAll(fallbacks.stream().map(other -> patch(keys, tree(other))).toList());
+    openKeys.stream().sorted().forEach(all.putArray(OPEN_KEYS)::add);
     all.setAll(keys);
     return all.toString().getBytes(StandardCharsets.UTF_8);
   }
@@ -61,6 +126,10 @@ public record Submission(JobSpec job, List<JobSpec> fallbacks) {
       return new Submission(ConfigReader.readYamlText(text, JobSpec.class, source), List.of());
     }
     ObjectNode keys = ConfigReader.readJson(text, ObjectNode.class, source);
+    JsonNode open = Objects.requireNonNullElse(keys.remove(OPEN_KEYS), keys.arrayNode());
+    if (!open.isArray()) {
+      throw UserErrorException.usage(source + ": open-keys must be a list");
+    }
     JsonNode patches = keys.remove(KEY);
     if (!patches.isArray()
         || patches.size() > MAX_FALLBACKS
@@ -71,7 +140,8 @@ public record Submission(JobSpec job, List<JobSpec> fallbacks) {
     }
     return new Submission(
         spec(keys, source),
-        patches.valueStream().map(patch -> spec(patched(keys.deepCopy(), patch), source)).toList());
+        patches.valueStream().map(patch -> spec(patched(keys.deepCopy(), patch), source)).toList(),
+        open.valueStream().map(JsonNode::asText).collect(Collectors.toSet()));
   }
 
   /** Names the keys that a fallback changes. */

@@ -20,6 +20,7 @@ import io.tributary.common.store.Json;
 import io.tributary.common.time.Timeout;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -350,6 +351,20 @@ public final class UnresolvedJob {
         local,
         "learning-rate",
         DpSgdDefaults.learningRate(languageModel, tuning.get("freeze-a").asBoolean(), steps));
+  }
+
+  /** Returns the {@link Submission#openKeys}. A list of sites states the cohort too. */
+  public Set<String> openKeys() {
+    Set<String> open = new HashSet<>();
+    if (!keys.path("round").hasNonNull("cohort")) {
+      if (!keys.hasNonNull("sites")) {
+        open.add(Submission.COHORT);
+      }
+      if (!keys.path("round").hasNonNull("quorum")) {
+        open.add(Submission.QUORUM);
+      }
+    }
+    return open;
   }
 
   /** All sites are asked, and a majority is enough. */

@@ -80,7 +80,7 @@ export class JobForm {
   #countSites() {
     const cohort = this.controls.find(({field}) => field.key === COHORT);
     const input = cohort?.element.querySelector('input');
-    if (input) input.value = String(this.#sites().length || cohort?.field.value);
+    if (input && !cohort?.field.optional) input.value = String(this.#sites().length || cohort?.field.value);
     this.#touched.add(COHORT);
   }
 

@@ -51,7 +51,7 @@ public record Template(String id, String title, String about, List<Field> fields
         fields.stream()
             .map(
                 field ->
-                    field.key().equals(COHORT)
+                    field.key().equals(COHORT) && !field.optional()
                         ? Kinds.with(field, "value", String.valueOf(sites))
                         : field)
             .toList());

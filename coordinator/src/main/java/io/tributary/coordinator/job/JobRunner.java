@@ -107,6 +107,8 @@ public final class JobRunner {
   private int initialQuorum; // of the first evaluation
   private final Map<SiteName, String> declines = new HashMap<>();
   private boolean forgetsRefusals;
+  private boolean takesAllSites;
+  private boolean holdsStart;
 
   private TestData test; // null but in a simulation
   private SiteChooser chooser = base -> Optional.empty();
@@ -197,6 +199,11 @@ public final class JobRunner {
     chooser = other;
   }
 
+  /** Lets the cohort grow with sites that are enrolled later; before {@link #start}. */
+  public void takeAllSites() {
+    takesAllSites = true;
+  }
+
   /** Starts the job, or goes on with it where the ledger says that it stands. */
   public void start() {
     history.restore();
@@ -250,6 +257,14 @@ public final class JobRunner {
     }
   }
 
+  /** Keeps the first evaluation from beginning however many sites are there, or lets it begin. */
+  public void holdStart(boolean holds) {
+    if (holds != holdsStart) {
+      holdsStart = holds;
+      gatherAnew();
+    }
+  }
+
   /** Lets a job that only evaluates do with fewer sites than its quorum. */
   public void settleFor(int sites) {
     initialQuorum = sites;
@@ -270,6 +285,11 @@ public final class JobRunner {
     return round == 0
         && !isHalted()
         && open.map(Phase::state).orElse(null) instanceof EvaluationState.Gathering;
+  }
+
+  /** Whether the first evaluation has begun. */
+  public boolean hasOfferedTasks() {
+    return round > 0 || open.filter(phase -> !phase.state().tasks().isEmpty()).isPresent();
   }
 
   /** Whether the job's next step cannot begin until more sites are there. */
@@ -652,7 +672,9 @@ public final class JobRunner {
     }
     evaluate( // the job's sites are still coming, and all are waited for
         evaluationPlan(
-            Math.max(initialQuorum, rules.cohort() - mostAbsent),
+            holdsStart
+                ? RoundRules.MAX_COHORT
+                : Math.max(initialQuorum, rules.cohort() - mostAbsent),
             rules.startWaitMillis(),
             Optional.empty()),
         initial,
@@ -865,7 +887,7 @@ public final class JobRunner {
     }
     state = ShownState.TRAINING;
     Optional<Set<SiteName>> chosen = chooser.choose(base);
-    RoundRules stated = context.spec().round();
+    RoundRules stated = withNewSites(recovered.map(known -> known.tasks().size()).orElse(0));
     RoundRules rules = chosen.map(sites -> forCohort(stated, sites.size())).orElse(stated);
     Pace pace = context.pace();
     // A resumed job has all its attempts again. At their default, the machine sees to that.
@@ -914,6 +936,24 @@ public final class JobRunner {
     open(
         new RoundDriver(
             context, messages, plan, chosen, base, recovered, history, this::roundEnded));
+  }
+
+  /**
+   * Returns the job's rules with room for all sites that are here, or were asked before a restart.
+   * Sums have one spare bit, so the cohort can nearly double. Masks and algorithms are made for the
+   * job's own number.
+   */
+  private RoundRules withNewSites(int asked) {
+    JobSpec job = context.spec();
+    RoundRules rules = job.round();
+    int max = Math.min(2 * rules.cohort() - 1, job.aggregator().mostUpdates());
+    int sites = Math.min(max, Math.max(asked, connected.size()));
+    return takesAllSites
+            && sites > rules.selectedSites()
+            && !job.masksUpdates()
+            && job.algorithm() == null
+        ? rules.withCohort(sites, rules.quorum())
+        : rules;
   }
 
   /** The quorum keeps its share of the cohort. */

@@ -27,19 +27,25 @@ public final class StoredFallbacks {
   }
 
   public void keep(JobRow row, Submission submission) {
-    if (!submission.fallbacks().isEmpty()) {
+    if (!submission.isPlain()) {
       write(row.runId() + ".json", submission.toJson());
     }
   }
 
   /** The ledger's job, with the fallbacks that are older still. */
   public Submission of(JobRow row) {
-    List<JobSpec> choices =
-        read(row, ".json")
-            .map(json -> Submission.read(json, "the fallbacks in " + directory).choices())
-            .orElse(List.of());
+    Submission all = asSubmitted(row.runId(), row.spec()).settledAs(row.spec().round());
     return new Submission(
-        row.spec(), choices.stream().dropWhile(job -> !job.equals(row.spec())).toList());
+        row.spec(),
+        all.choices().stream().dropWhile(job -> !job.equals(row.spec())).toList(),
+        all.openKeys());
+  }
+
+  /** The job before the coordinator chose anything for it. */
+  public Submission asSubmitted(String runId, JobSpec job) {
+    return read(job, runId + ".json")
+        .map(json -> Submission.read(json, "the fallbacks in " + directory))
+        .orElseGet(() -> new Submission(job, List.of()));
   }
 
   public void keepNote(JobRow row, String note) {
@@ -47,13 +53,14 @@ public final class StoredFallbacks {
   }
 
   public Optional<String> note(JobRow row) {
-    return read(row, ".txt").map(text -> new String(text, StandardCharsets.UTF_8));
+    return read(row.spec(), row.runId() + ".txt")
+        .map(text -> new String(text, StandardCharsets.UTF_8));
   }
 
-  private Optional<byte[]> read(JobRow row, String suffix) {
-    Path file = directory.resolve(row.runId() + suffix);
+  private Optional<byte[]> read(JobSpec job, String name) {
+    Path file = directory.resolve(name);
     try {
-      return row.spec().model().base() != null && Files.exists(file)
+      return job.model().base() != null && Files.exists(file)
           ? Optional.of(Files.readAllBytes(file))
           : Optional.empty();
     } catch (IOException e) {

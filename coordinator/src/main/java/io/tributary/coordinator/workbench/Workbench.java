@@ -89,7 +89,7 @@ public final class Workbench implements AutoCloseable {
     return routes;
   }
 
-  /** As the command line counts them for a job without a cohort. */
+  /** The number of sites that a form suggests. */
   private int sites() {
     int connected = federation.connectedSites();
     int known = connected >= USUAL_SITES ? connected : enrolments.expected();
@@ -121,7 +121,9 @@ public final class Workbench implements AutoCloseable {
     }
     audit.require(call.visitor().who(), "fetches", "model", draft.fetches());
     return tasks.start(
-        call.visitor(), "resolve", new Order.Resolve(draft.yaml(), sites(), home.toString()));
+        call.visitor(),
+        "resolve",
+        new Order.Resolve(draft.yaml(), Math.max(sites(), enrolments.expected()), home.toString()));
   }
 
   private Answer export(Route.Call call, Product product) {

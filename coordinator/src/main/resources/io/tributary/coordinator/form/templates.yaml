@@ -8,7 +8,7 @@
     - &purpose {key: purpose, label: Purpose, type: text, optional: true, hint: The sites’ stewards read it first.}
     - &sites {key: sites, label: Sites, type: list, offers: sites, optional: true, hint: 'If you choose none, all are asked.'}
     - &dataset {key: dataset, label: Data set, type: text, offers: datasets, optional: true, hint: 'If empty, each site’s default data set.'}
-    - &cohort {key: round.cohort, label: Number of sites, type: number, value: 2, hint: The job waits until so many can take part.}
+    - &open-cohort {key: round.cohort, label: Number of sites, type: number, optional: true, hint: Leave it empty to take every site that accepts the job.}
     - key: model.from
       label: Base model
       type: text
@@ -58,7 +58,7 @@
     - *purpose
     - *sites
     - *dataset
-    - *cohort
+    - *open-cohort
     - key: model.from
       label: Base model
       type: text
@@ -101,7 +101,7 @@
     - *purpose
     - *sites
     - *dataset
-    - *cohort
+    - *open-cohort
     - key: model.from
       label: Base model
       type: text
@@ -126,7 +126,7 @@
     - *purpose
     - &members {key: analysis.sites, label: Sites, type: list, offers: sites, optional: true, hint: 'If you choose none, all are asked.'}
     - *dataset
-    - *cohort
+    - &cohort {key: round.cohort, label: Number of sites, type: number, value: 2, hint: The job waits until so many can take part.}
     - key: analysis.method
       label: Method
       type: choice

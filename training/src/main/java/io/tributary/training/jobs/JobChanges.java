@@ -19,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -99,7 +100,14 @@ public final class JobChanges {
         LOG.debug("the clone has no fallback like its source's", e);
       }
     }
-    return new Submission(clone, fallbacks);
+    Set<String> open = new HashSet<>(source.openKeys());
+    open.removeAll(set.keySet());
+    if (set.containsKey("round")
+        || set.containsKey(Submission.COHORT)
+        || clone.model().base() == null) {
+      open.clear();
+    }
+    return new Submission(clone, fallbacks, open);
   }
 
   /** A stored job states its defaults too. They give way to changes that do not go with them. */

@@ -116,7 +116,8 @@ public final class StoredJobs {
         Stream.of(Release.values())
             .flatMap(
                 release -> without(release.unknownToSites(), stated.get(), base, today).stream())
-            .toList());
+            .toList(),
+        stated.get().openKeys());
   }
 
   private static Optional<UnresolvedJob> stated(Path file, JobSpec today) {

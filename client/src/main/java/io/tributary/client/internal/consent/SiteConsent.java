@@ -331,6 +331,11 @@ public final class SiteConsent {
 
   /** Why nothing is done for these very bytes now, if so. */
   public Optional<String> objection(byte[] json) {
+    return objection(json, /* asksSteward= */ true);
+  }
+
+  /** The same for a job that may still change, which the steward should not see yet. */
+  public Optional<String> objection(byte[] json, boolean asksSteward) {
     if (!isAsked()) {
       return Optional.empty();
     }
@@ -341,7 +346,9 @@ public final class SiteConsent {
       if (objection.isPresent()) {
         return objection;
       }
-      askSteward(job, digest, json, "");
+      if (asksSteward) {
+        askSteward(job, digest, json, "");
+      }
       return Optional.of(permission(job, digest, false))
           .filter(answer -> !answer.agrees())
           .map(Answer::reason);

@@ -468,7 +468,7 @@ public final class ClientTasks {
         ClientMessages.checked(
             request.getId(),
             consent
-                .objection(request.getJobJson().toByteArray())
+                .objection(request.getJobJson().toByteArray(), !request.getTentative())
                 .map(why -> new SiteCheck(null, why))
                 .orElseGet(() -> admission.check(request.getJobJson().toByteArray()))));
   }

@@ -305,7 +305,7 @@ final class AdminApi {
   private Answer submit(Visitor asker, Submission submission) {
     JobSpec job = submission.job();
     return done(
-            jobs.submit(job, submission.fallbacks(), submitter(asker))
+            jobs.submit(job, submission.fallbacks(), submission.openKeys(), submitter(asker))
                 .whenComplete((view, refusal) -> awaited.submitted(job))
                 .thenApply(
                     view -> {

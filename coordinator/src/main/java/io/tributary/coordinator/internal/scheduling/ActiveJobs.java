@@ -2,6 +2,7 @@ package io.tributary.coordinator.internal.scheduling;
 
 import com.google.protobuf.ByteString;
 import io.tributary.common.audit.Audit;
+import io.tributary.common.base.Submission;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.tls.SiteName;
@@ -41,6 +42,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
@@ -86,7 +88,8 @@ final class ActiveJobs {
     private boolean changed = true;
     private boolean parked; // it lacks sites, or an older job has taken its slot back
 
-    private Job(JobRow row, JobStores.Stores stores, Consumer<RoundRecord> journal) {
+    private Job(
+        JobRow row, Set<String> openKeys, JobStores.Stores stores, Consumer<RoundRecord> journal) {
       this.row = row;
       this.uploads = stores.uploads();
       this.runner =
@@ -112,9 +115,21 @@ final class ActiveJobs {
       if (ports.foldHook().orElse(null) instanceof SiteChooser chooser) {
         runner.chooseBy(chooser);
       }
+      if (openKeys.contains(Submission.COHORT)) {
+        runner.takeAllSites();
+      }
       this.answers = new JobAnswers(row, ledger, membership);
       this.wait =
-          new SiteWait(row, runner, answers, membership, ports.timer(), audit, this::lookAgain);
+          new SiteWait(
+              row,
+              openKeys,
+              !ledger.records(row.runId()).isEmpty(),
+              runner,
+              answers,
+              membership,
+              ports.timer(),
+              audit,
+              this::lookAgain);
       this.lost = new LostSites(row, answers, membership, ports.timer(), audit, this::lookAgain);
       this.submitter = ledger.submitter(row.runId()).orElse("");
     }
@@ -368,10 +383,11 @@ final class ActiveJobs {
    * Takes a job up; nothing happens before its runner is started. Sites that owe it a task are its
    * own.
    */
-  Job add(JobRow row, JobStores.Stores stores, Consumer<RoundRecord> journal) {
+  Job add(
+      JobRow row, Set<String> openKeys, JobStores.Stores stores, Consumer<RoundRecord> journal) {
     membership.refresh();
     membership.refreshExpiries();
-    Job job = new Job(row, stores, journal);
+    Job job = new Job(row, openKeys, stores, journal);
     byId.put(job.runId(), job);
     spools.put(job.runId(), job.uploads());
     leases.join(job.runId());
@@ -559,6 +575,12 @@ final class ActiveJobs {
 
   /** Asks those connected sites again that a running job cannot use. */
   void askAgain(JobRow row) {
+    find(row.runId())
+        .ifPresent(
+            job -> {
+              job.wait.startWithoutStewards();
+              job.changed = true;
+            });
     find(row.runId())
         .ifPresent(
             job ->

@@ -162,28 +162,32 @@ public final class ServedJobs implements Jobs {
 
   @Override
   public CompletableFuture<JobView> submit(JobSpec job) {
-    List<JobSpec> fallbacks = defaults.fallbacksOf(job);
-    return ask(() -> statuses.answer(add(job, fallbacks, ownUser())));
+    Submission known = defaults.submissionOf(job);
+    return ask(() -> statuses.answer(add(known, ownUser())));
   }
 
   @Override
   public CompletableFuture<JobView> submit(JobSpec job, String submitter) {
-    return submit(job, defaults.fallbacksOf(job), submitter);
+    Submission known = defaults.submissionOf(job);
+    return submit(job, known.fallbacks(), known.openKeys(), submitter);
   }
 
   @Override
-  public CompletableFuture<JobView> submit(JobSpec job, List<JobSpec> fallbacks, String submitter) {
-    return ask(() -> statuses.answer(add(job, fallbacks, OneLine.of(submitter))));
+  public CompletableFuture<JobView> submit(
+      JobSpec job, List<JobSpec> fallbacks, Set<String> openKeys, String submitter) {
+    return ask(
+        () ->
+            statuses.answer(add(new Submission(job, fallbacks, openKeys), OneLine.of(submitter))));
   }
 
   @Override
   public CompletableFuture<JobView> submitOrGoOn(JobSpec job) {
-    return submitOrGoOn(job, defaults.fallbacksOf(job));
+    return submitOrGoOn(defaults.submissionOf(job));
   }
 
   /** The same with the fallbacks that a new job gets. */
-  public CompletableFuture<JobView> submitOrGoOn(JobSpec job, List<JobSpec> fallbacks) {
-    return ask(() -> statuses.answer(addOrGoOn(job, fallbacks)));
+  public CompletableFuture<JobView> submitOrGoOn(Submission job) {
+    return ask(() -> statuses.answer(addOrGoOn(job)));
   }
 
   @Override
@@ -245,14 +249,15 @@ public final class ServedJobs implements Jobs {
     JobFit.require(job, limits, options.usableDiskBytes().getAsLong(), ports.remote());
   }
 
-  private JobRow add(JobSpec submitted, List<JobSpec> fallbacks, String submitter) {
+  private JobRow add(Submission given, String submitter) {
+    JobSpec submitted = given.job();
     // This comes first, because a submitter who got no answer asks again and must hear just this.
     if (ledger.jobNamed(submitted.name()).isPresent()) {
       throw nameTaken(submitted);
     }
     requireServing();
     JobSpec job = SummedValues.inNewestFormat(submitted);
-    Submission submission = new Submission(job, fallbacks);
+    Submission submission = new Submission(job, given.fallbacks(), given.openKeys());
     submission.choices().forEach(this::requireRunnable);
     int queued = ledger.countJobs(Set.of(JobState.QUEUED));
     if (queued >= options.maxQueuedJobs()) {
@@ -272,9 +277,7 @@ public final class ServedJobs implements Jobs {
             "",
             ByteString.copyFrom(pseudonymKey),
             ports.clock().instant());
-    if (!fallbacks.isEmpty()) {
-      new StoredFallbacks(home).keep(row, submission);
-    }
+    new StoredFallbacks(home).keep(row, submission);
     new JobHistories(ledger, home).keepStart(row);
     if (!ledger.addJob(row)) {
       throw nameTaken(job);
@@ -296,12 +299,15 @@ public final class ServedJobs implements Jobs {
             .formatted(job.name(), described(views.named(job.name()))));
   }
 
-  private JobRow addOrGoOn(JobSpec job, List<JobSpec> fallbacks) {
-    Optional<JobRow> known = ledger.jobNamed(job.name());
+  private JobRow addOrGoOn(Submission given) {
+    Optional<JobRow> known = ledger.jobNamed(given.job().name());
     if (known.isEmpty()) {
-      return add(job, fallbacks, ownUser());
+      return add(given, ownUser());
     }
     JobRow row = known.get();
+    Submission settled = given.settledAs(row.spec().round());
+    JobSpec job = settled.job();
+    List<JobSpec> fallbacks = settled.fallbacks();
     if (!fallbacks.contains(row.spec())
         && !Arrays.equals(
             row.spec().toJson(), TaskJobs.continuing(row.jobJson().toByteArray(), job).toJson())) {
@@ -380,6 +386,9 @@ public final class ServedJobs implements Jobs {
         return;
       }
       views.changed();
+      if (settled.isEmpty() && defaults.isPolling(row)) {
+        return; // it keeps its place for these few seconds
+      }
       settled.ifPresent(this::leaveQueue);
     }
   }
@@ -425,7 +434,8 @@ public final class ServedJobs implements Jobs {
 
   private Job assemble(JobRow row) {
     try {
-      return active.add(row, stores.open(row), stores.journal(row));
+      return active.add(
+          row, new StoredFallbacks(home).of(row).openKeys(), stores.open(row), stores.journal(row));
     } catch (IOException e) {
       throw failed(
           ("the coordinator cannot use %s (%s); nothing is lost: put that right and start it again,"

@@ -7,6 +7,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Caller;
+import io.tributary.common.wire.SiteCheck;
 import io.tributary.coordinator.internal.sites.SiteVersion;
 import io.tributary.coordinator.internal.sites.SiteVersions;
 import io.tributary.coordinator.job.Timer;
@@ -19,15 +20,19 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives a queued job the newest defaults that all its sites know. A job cannot change once sites
- * have been asked, so it stays queued while a site that it would wait for may be older. Confined to
- * the owner's thread.
+ * Gives a queued job the newest defaults that all its sites know, and its {@link OpenCohort}. A job
+ * cannot change once sites have been asked, so it stays queued while a site that it would wait for
+ * may be older. Confined to the owner's thread.
  */
 final class SharedDefaults {
   private static final Logger LOG = LoggerFactory.getLogger(SharedDefaults.class);
@@ -37,7 +42,8 @@ final class SharedDefaults {
 
   private static final int MAX_NAMED = 5;
 
-  private record Wait(Countdown notice, Countdown gathering, Countdown reconnecting) {}
+  private record Wait(
+      Countdown notice, Countdown gathering, Countdown reconnecting, long gatherMillis) {}
 
   private final Ledger ledger;
   private final Membership membership;
@@ -48,6 +54,9 @@ final class SharedDefaults {
   private final SiteVersions versions;
   private final long startedMillis;
   private final Map<String, Wait> waits = new HashMap<>(); // by run
+  private final Map<String, CompletableFuture<JobSpec>> polls = new HashMap<>(); // by run
+  private Function<JobSpec, CompletableFuture<SortedMap<String, SiteCheck>>> poll =
+      job -> CompletableFuture.completedFuture(new TreeMap<>());
 
   SharedDefaults(
       Path home,
@@ -79,42 +88,89 @@ final class SharedDefaults {
     }
   }
 
-  /** Those of a job that was read in this process; on any thread. Simulated sites need none. */
-  List<JobSpec> fallbacksOf(JobSpec job) {
-    return membership.isDeployed() ? KnownFallbacks.of(job) : List.of();
+  /** Names who asks the sites. It must answer on the owner's thread. */
+  void pollBy(Function<JobSpec, CompletableFuture<SortedMap<String, SiteCheck>>> sites) {
+    poll = sites;
+  }
+
+  boolean isPolling(JobRow row) {
+    return polls.containsKey(row.runId());
+  }
+
+  /**
+   * Adds the fallbacks of a job that was read in this process; on any thread. Simulated sites need
+   * none.
+   */
+  Submission submissionOf(JobSpec job) {
+    return membership.isDeployed() ? KnownFallbacks.of(job) : new Submission(job, List.of());
   }
 
   boolean holdsAny() {
-    return !waits.isEmpty();
+    return !waits.isEmpty() || !polls.isEmpty();
   }
 
   /** Ends a job's wait. Returns whether it has used up its time for gathering sites. */
   boolean release(JobRow row) {
+    boolean wasPolled = polls.remove(row.runId()) != null;
     Wait wait = waits.remove(row.runId());
     if (wait == null) {
       return false;
     }
     boolean over = wait.gathering().isOver();
     List.of(wait.notice(), wait.gathering(), wait.reconnecting()).forEach(Countdown::reset);
-    return over;
+    return over && !wasPolled; // an open cohort gathers its connected sites in any case
   }
 
   /** Returns a queued job as it is to run; empty while it must wait. */
   Optional<JobRow> settle(JobRow row) {
     Submission submission = stored.of(row);
-    if (submission.fallbacks().isEmpty()
+    if ((submission.fallbacks().isEmpty() && !submission.takesAllSites())
         || ledger.head(row.runId()).isPresent()
         || !ledger.answers(row.runId()).isEmpty()) {
       return Optional.of(row);
     }
     membership.refresh();
-    if (mustWait(row)) {
+    if (!isPolling(row) && mustWait(row, submission)) {
       return Optional.empty();
     }
-    JobSpec chosen = choice(submission);
-    if (chosen.equals(row.spec())) {
-      return Optional.of(row);
+    Optional<JobSpec> found =
+        submission.takesAllSites() ? polled(row, submission) : Optional.of(choice(submission));
+    if (found.isEmpty()) {
+      return Optional.empty();
     }
+    Submission settled = submission.settledAs(found.get().round());
+    JobSpec chosen = knownToAll(settled);
+    if (!chosen.equals(row.spec())) {
+      ledger.replaceJob(row.runId(), chosen);
+    }
+    if (!chosen.equals(settled.job())) {
+      noteFallback(row, settled, chosen);
+    }
+    return ledger.job(row.runId());
+  }
+
+  /** Empty until the sites have answered. */
+  private Optional<JobSpec> polled(JobRow row, Submission submission) {
+    CompletableFuture<JobSpec> answer = polls.get(row.runId());
+    if (answer == null) {
+      answer = openCohort(submission).settle(choice(submission), poll);
+      polls.put(row.runId(), answer);
+      if (!answer.isDone()) {
+        ledger.setJobState(row.runId(), JobState.QUEUED, "asks its sites");
+        var unused =
+            answer.whenComplete((job, failure) -> timer.schedule(timer.nowMillis(), lookAgain));
+      }
+    }
+    return answer.isDone() ? Optional.of(answer.join()) : Optional.empty();
+  }
+
+  private OpenCohort openCohort(Submission submission) {
+    List<SiteName> sites = sites(submission.job());
+    int connected = (int) sites.stream().filter(membership::isConnected).count();
+    return new OpenCohort(submission, connected, sites.size() - connected);
+  }
+
+  private void noteFallback(JobRow row, Submission submission, JobSpec chosen) {
     String note =
         "The job takes earlier defaults for %s, because of an older release at %s. For today's defaults, upgrade there, or name only the other sites under `sites`."
             .formatted(
@@ -123,14 +179,18 @@ final class SharedDefaults {
                     sites(chosen).stream()
                         .filter(site -> firstKnown(site, submission) > 0)
                         .toList()));
-    ledger.replaceJob(row.runId(), chosen);
     stored.keepNote(row, note);
     LOG.warn("job={} {}", row.name(), note);
-    return ledger.job(row.runId());
+  }
+
+  /** The job that would run now if all connected sites accepted it. */
+  JobSpec choice(Submission submission) {
+    JobSpec job = knownToAll(submission);
+    return submission.takesAllSites() ? openCohort(submission).draft(job) : job;
   }
 
   /** The first of its jobs that all sites can do, as far as they are known now. */
-  JobSpec choice(Submission submission) {
+  private JobSpec knownToAll(Submission submission) {
     return submission.fallbacks().isEmpty()
         ? submission.job()
         : submission
@@ -190,7 +250,8 @@ final class SharedDefaults {
         .toList();
   }
 
-  private boolean mustWait(JobRow row) {
+  private boolean mustWait(JobRow row, Submission submission) {
+    boolean takesAll = submission.takesAllSites();
     JobSpec job = row.spec();
     RoundRules rules = job.round();
     List<SiteName> sites = sites(job);
@@ -200,10 +261,11 @@ final class SharedDefaults {
             .filter(
                 site ->
                     !membership.isConnected(site)
-                        && versions
-                            .of(site)
-                            .filter(version -> version.objection(job).isEmpty())
-                            .isEmpty())
+                        && (takesAll
+                            || versions
+                                .of(site)
+                                .filter(version -> version.objection(job).isEmpty())
+                                .isEmpty()))
             .toList();
     boolean othersToCome = job.namedSites().isEmpty() && sites.size() < rules.cohort();
     if (doubtful.isEmpty() && !othersToCome) {
@@ -211,7 +273,19 @@ final class SharedDefaults {
     }
     long connected = sites.stream().filter(membership::isConnected).count();
     boolean expectsNew = othersToCome || !doubtful.stream().allMatch(membership::wasSeen);
-    boolean tooFew = connected < (expectsNew ? rules.cohort() : rules.quorum());
+    int quorum =
+        takesAll
+            ? Math.max(submission.minSites(), Math.min(OpenCohort.MIN_PRESENT, rules.cohort()))
+            : rules.quorum();
+    boolean tooFew = takesAll || connected < (expectsNew ? rules.cohort() : quorum);
+    // Only a federation that is still starting up holds an open cohort for long.
+    boolean brief =
+        takesAll
+            && (connected >= quorum || !expectsNew)
+            && SiteWait.waitsForEver(membership, rules);
+    if (!waits.containsKey(row.runId())) {
+      membership.refreshExpiries();
+    }
     long reconnectMillis = startedMillis + RECONNECT_MILLIS - timer.nowMillis();
     Wait wait =
         waits.computeIfAbsent(
@@ -220,20 +294,24 @@ final class SharedDefaults {
                 new Wait(
                     new Countdown(timer, () -> tellOperator(row)),
                     new Countdown(timer, lookAgain),
-                    new Countdown(timer, lookAgain)));
-    wait.notice().runWhile(connected < rules.quorum(), SiteWait.NOTICE_MILLIS);
+                    new Countdown(timer, lookAgain),
+                    brief ? rules.rejoinGraceMillis() : rules.startWaitMillis()));
+    wait.notice().runWhile(connected < quorum, SiteWait.NOTICE_MILLIS);
     wait.gathering()
         .runWhile(
-            connected >= rules.quorum() || !SiteWait.waitsForEver(membership, rules),
-            rules.startWaitMillis());
+            connected >= quorum || !SiteWait.waitsForEver(membership, rules), wait.gatherMillis());
     wait.reconnecting().runWhile(reconnectMillis > 0, reconnectMillis);
     if (wait.gathering().isOver()
         || (!tooFew && (reconnectMillis <= 0 || wait.reconnecting().isOver()))) {
       return false;
     }
     String reason =
-        "waits for %s, to take defaults that all its sites know"
-            .formatted(doubtful.isEmpty() ? "more sites" : names(doubtful));
+        "waits for %s, %s"
+            .formatted(
+                doubtful.isEmpty() ? "more sites" : names(doubtful),
+                takesAll
+                    ? "to start with all its sites"
+                    : "to take defaults that all its sites know");
     if (!reason.equals(row.reason())) {
       ledger.setJobState(row.runId(), JobState.QUEUED, reason);
     }
@@ -249,7 +327,12 @@ final class SharedDefaults {
   private String names(List<SiteName> sites) {
     return sites.stream()
             .limit(MAX_NAMED)
-            .map(site -> site + (membership.isConnected(site) ? "" : " (not connected)"))
+            .map(
+                site ->
+                    site
+                        + (membership.isConnected(site)
+                            ? ""
+                            : " (" + membership.whyAway(site) + ")"))
             .collect(Collectors.joining(", "))
         + (sites.size() > MAX_NAMED ? " and others" : "");
   }

@@ -1,6 +1,8 @@
 package io.tributary.coordinator.internal.scheduling;
 
 import io.tributary.common.audit.Audit;
+import io.tributary.common.base.Submission;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.time.Timeout;
 import io.tributary.common.tls.SiteName;
@@ -56,6 +58,10 @@ final class SiteWait {
   private final Map<String, Long> toldAtMillis = new NewestMap<>(64);
   private final Map<TaskId.Kind, Long> delayToldAtMillis = new EnumMap<>(TaskId.Kind.class);
   private Attendance attendance = new Attendance(new TreeMap<>(), 0, false);
+  private final boolean takesAllSites;
+  private final Countdown lateAnswers;
+  private boolean mayAwaitStewards;
+  private boolean awaitsStewards;
   private boolean lacksSites;
   private boolean stepsAside;
   private final Set<SiteName> told = new HashSet<>(); // named since the job began to wait
@@ -65,6 +71,8 @@ final class SiteWait {
   /** Calls {@code lookAgain} whenever one of its waits is over. */
   SiteWait(
       JobRow job,
+      Set<String> openKeys,
+      boolean hasBegun,
       JobRunner runner,
       JobAnswers answers,
       Membership membership,
@@ -73,6 +81,10 @@ final class SiteWait {
       Runnable lookAgain) {
     this.job = job;
     this.runner = runner;
+    this.takesAllSites = openKeys.contains(Submission.COHORT);
+    this.mayAwaitStewards =
+        !hasBegun && openKeys.contains(Submission.QUORUM) && Exchanges.areIn(job.spec());
+    this.lateAnswers = new Countdown(timer, lookAgain);
     this.answers = answers;
     this.membership = membership;
     this.timer = timer;
@@ -107,7 +119,8 @@ final class SiteWait {
     lacksSites = outlook != Outlook.RUNS;
     boolean postponed = attendance.count(Kind.POSTPONED) > 0;
     notice.runWhile(lacksSites, NOTICE_MILLIS);
-    stepsAside = lacksSites && (postponed || notice.isOver());
+    awaitStewards(postponed);
+    stepsAside = awaitsStewards || (lacksSites && (postponed || notice.isOver()));
     if (outlook == Outlook.WAITS && notice.isOver()) {
       tellOperator();
     } else {
@@ -115,7 +128,7 @@ final class SiteWait {
     }
 
     RoundRules rules = job.spec().round();
-    boolean blocked = stopsClock() && !runner.isOpening();
+    boolean blocked = lacksSites && stopsClock() && !runner.isOpening();
     boolean bounded = !waitsForEver() || dependsOnFailingSite();
     long waitMillis = Timeout.START_WAIT.millis(rules.startWaitMillis());
     ownWait.runWhile(blocked && bounded && !postponed, waitMillis);
@@ -128,7 +141,26 @@ final class SiteWait {
       fail(" within " + (ownWait.isOver() ? waitMillis : RoundRules.MAX_WAIT_MILLIS) + " ms");
     } else if (cohortWait.isOver()) {
       runner.startWithout(rules.cohort());
+    } else if (takesAllSites) { // it has waited for its absent sites in the queue
+      runner.startWithout(
+          rules.cohort() - attendance.count(Kind.READY) - attendance.count(Kind.ASKED));
     }
+  }
+
+  /**
+   * A solve keeps the sites that it began with, and may be over in seconds. So a job with a solved
+   * head and no quorum of its own gives postponed sites {@code round.start-wait-millis}, from when
+   * its quorum is there.
+   */
+  private void awaitStewards(boolean postponed) {
+    mayAwaitStewards &= !lateAnswers.isOver() && !runner.hasOfferedTasks();
+    awaitsStewards = mayAwaitStewards && postponed;
+    runner.holdStart(awaitsStewards);
+    lateAnswers.runWhile(awaitsStewards && !lacksSites, job.spec().round().startWaitMillis());
+  }
+
+  void startWithoutStewards() {
+    mayAwaitStewards = false;
   }
 
   /**
@@ -169,6 +201,7 @@ final class SiteWait {
   /** Whether a job with a quorum waits for sites that were here before, not for new ones. */
   private boolean gathersOnlyLostSites() {
     return waitsForEver()
+        && !takesAllSites
         && runner.isGatheringCohort()
         && attendance.sites().keySet().stream().filter(membership::wasSeen).count()
             >= job.spec().round().cohort();
@@ -233,7 +266,7 @@ final class SiteWait {
 
   /** Whether the job's own timeouts must not run. Those of open tasks always do. */
   boolean stopsClock() {
-    return lacksSites
+    return (lacksSites || awaitsStewards)
         && runner.onlyWaits()
         && (!runner.isOpening() || (waitsForEver() && job.spec().round().openingMillis() == null));
   }
@@ -245,6 +278,11 @@ final class SiteWait {
           attendance.outlook() == Outlook.FAILS
               ? attendance.failure()
               : "waits for " + attendance.awaited());
+    }
+    if (awaitsStewards) {
+      return Optional.of(
+          "waits for %s. It starts without them after round.start-wait-millis, or on `tributary job resume %s`"
+              .formatted(attendance.awaited(), job.name()));
     }
     return runner.isGatheringCohort()
             && attendance.count(Kind.AWAY) > 0
@@ -281,7 +319,7 @@ final class SiteWait {
   }
 
   void close() {
-    List.of(notice, lastAnswers, ownWait, stewardWait, cohortWait, repeat)
+    List.of(notice, lateAnswers, lastAnswers, ownWait, stewardWait, cohortWait, repeat)
         .forEach(Countdown::reset);
   }
 }

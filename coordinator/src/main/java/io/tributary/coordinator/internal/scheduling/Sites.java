@@ -109,6 +109,7 @@ public final class Sites {
     this.ejected = ejected;
     this.ledger = ledger;
     this.reminders = new ReleaseReminders(ledger);
+    defaults.pollBy(job -> begin(job, /* tentative= */ true));
   }
 
   public Catalogues catalogues() {
@@ -220,10 +221,15 @@ public final class Sites {
 
   /** Asks every connected site whether it could take part in a job; nothing is trained or kept. */
   public CompletableFuture<SortedMap<String, SiteCheck>> check(Submission job) {
-    return OwnerThread.ask(owner, () -> begin(defaults.choice(job)));
+    return OwnerThread.ask(
+        owner,
+        () -> {
+          jobs.membership().refresh();
+          return begin(defaults.choice(job), /* tentative= */ false);
+        });
   }
 
-  private CompletableFuture<SortedMap<String, SiteCheck>> begin(JobSpec job) {
+  private CompletableFuture<SortedMap<String, SiteCheck>> begin(JobSpec job, boolean tentative) {
     long id = ++lastCheck;
     Check check =
         new Check(new HashSet<>(), connected.names(), new TreeMap<>(), new CompletableFuture<>());
@@ -247,7 +253,10 @@ public final class Sites {
     Envelope request =
         Envelope.newBuilder()
             .setCheckRequest(
-                CheckRequest.newBuilder().setId(id).setJobJson(ByteString.copyFrom(job.toJson())))
+                CheckRequest.newBuilder()
+                    .setId(id)
+                    .setTentative(tentative)
+                    .setJobJson(ByteString.copyFrom(job.toJson())))
             .build();
     for (SiteName site : List.copyOf(check.awaited())) {
       SiteVersion version = jobs.version(site);

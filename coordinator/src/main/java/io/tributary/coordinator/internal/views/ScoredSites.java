@@ -4,7 +4,7 @@ import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.round.Attendance;
 import java.util.List;
-import java.util.SortedSet;
+import java.util.Set;
 import java.util.TreeSet;
 
 /**
@@ -15,7 +15,7 @@ import java.util.TreeSet;
  */
 public record ScoredSites(List<String> covered, List<String> others) {
   public static ScoredSites of(JobView job, RoundRecord.HeldOut score) {
-    SortedSet<String> others = new TreeSet<>();
+    Set<String> others = new TreeSet<>();
     score.sites().forEach(site -> others.add(site.site()));
     if (job.sites() != null) {
       others.addAll(job.sites());

@@ -1,0 +1,96 @@
+package io.tributary.coordinator.internal.scheduling;
+
+import io.tributary.common.base.Submission;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.RoundRules;
+import io.tributary.common.wire.SiteCheck;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/**
+ * Finds the cohort and the quorum of a job that states no cohort.
+ *
+ * <p>The cohort has room for every site, so that any which accepts later takes part. The quorum is
+ * a majority of the sites that can take the job now. Sites hold the job to its quorum, and stewards
+ * approve its exact text, so both are fixed before the job is announced.
+ */
+final class OpenCohort {
+  /** With fewer sites than this, the absent ones count too. */
+  static final int MIN_PRESENT = 2;
+
+  private final Submission submission;
+  private final int connected;
+  private final int away;
+
+  OpenCohort(Submission submission, int connected, int away) {
+    this.submission = submission;
+    this.connected = connected;
+    this.away = away;
+  }
+
+  /** Returns the job for the case that every connected site accepts it. */
+  JobSpec draft(JobSpec job) {
+    return fitted(job, connected);
+  }
+
+  /**
+   * Returns the job as it is to run.
+   *
+   * @param poll asks the connected sites whether they could take a job
+   */
+  CompletableFuture<JobSpec> settle(
+      JobSpec draft, Function<JobSpec, CompletableFuture<SortedMap<String, SiteCheck>>> poll) {
+    if (!submission.openKeys().contains(Submission.QUORUM)) {
+      return CompletableFuture.completedFuture(draft);
+    }
+    return poll.apply(draft)
+        .thenCompose(
+            answers -> {
+              int willing = (int) answers.values().stream().filter(OpenCohort::mayAccept).count();
+              JobSpec lower = fitted(draft, willing);
+              if (willing + away == 0 || lower.round().quorum() >= draft.round().quorum()) {
+                return CompletableFuture.completedFuture(draft);
+              }
+              // A site's policy may demand the higher quorum, or its steward has approved that
+              // text.
+              int highest =
+                  Math.max(lower.round().quorum(), Math.min(willing, draft.round().quorum()));
+              return poll.apply(lower)
+                  .thenApply(
+                      again ->
+                          losesASite(answers, again)
+                              ? Submission.withCohort(draft, draft.round().cohort(), highest)
+                              : lower);
+            });
+  }
+
+  private JobSpec fitted(JobSpec job, int present) {
+    int min = submission.minSites();
+    int cohort = Math.max(min, Math.min(RoundRules.MAX_COHORT, connected + away));
+    int counted = present >= MIN_PRESENT ? present : present + away;
+    int quorum =
+        submission.openKeys().contains(Submission.QUORUM) ? Math.max(min, counted / 2 + 1) : min;
+    return Submission.withCohort(job, cohort, Math.min(cohort, quorum));
+  }
+
+  private static boolean losesASite(Map<String, SiteCheck> before, Map<String, SiteCheck> after) {
+    return before.entrySet().stream()
+        .anyMatch(
+            site -> {
+              SiteCheck now = after.getOrDefault(site.getKey(), site.getValue());
+              return (site.getValue().refusal() == null && now.refusal() != null)
+                  || (mayAccept(site.getValue()) && !mayAccept(now));
+            });
+  }
+
+  /** A check's answer has no verdict, so a postponement is known by the words of all releases. */
+  private static boolean mayAccept(SiteCheck answer) {
+    String why = answer.refusal();
+    return why == null
+        || why.startsWith("its steward has not decided")
+        || why.startsWith("quiet hours")
+        || why.startsWith("no answer within");
+  }
+}
