@@ -131,6 +131,8 @@
          kernels, get it for their hottest loops. -->
     <tests.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=160m</tests.jit>
     <tests.jit.hottest>-XX:Tier4InvocationThreshold=50000 -XX:Tier4MinInvocationThreshold=6000 -XX:Tier4CompileThreshold=150000 -XX:Tier4BackEdgeThreshold=400000</tests.jit.hottest>
+    <!-- For modules whose slow tests spend minutes in the same loops. CI overrides only tests.jit. -->
+    <tests.jit.loops>${tests.jit}</tests.jit.loops>
     <tests.jvm>-XX:+UseSerialGC ${tests.jit}</tests.jvm>
     <tests.processes.jvm>-XX:TieredStopAtLevel=1</tests.processes.jvm>
     <!-- Test classes at a time. Each JVM compiles the same code again, so a module that is built
@@ -747,6 +749,7 @@
         <tests.excluded>none</tests.excluded>
         <tests.tries>2000</tests.tries>
         <tests.jit>${tests.jit.hottest}</tests.jit>
+        <tests.jit.loops>${tests.jit.hottest}</tests.jit.loops>
         <!-- Processes run as they do for users. -->
         <tests.processes.jvm>-XX:TieredStopAtLevel=4</tests.processes.jvm>
         <tests.processes.forks>2</tests.processes.forks>

@@ -10,6 +10,10 @@
   <name>Tributary common</name>
   <description>Jobs, models as flat vectors, algorithms, wire, TLS, receipts. No ND4J.</description>
 
+  <properties>
+    <tests.jvm>-XX:+UseSerialGC ${tests.jit.loops}</tests.jvm>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>

@@ -15,6 +15,7 @@
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.install.skip>true</maven.install.skip>
     <wheel.skip>false</wheel.skip>
+    <tests.jvm>-XX:+UseSerialGC ${tests.jit.loops}</tests.jvm>
   </properties>
 
   <dependencies>
