@@ -22,6 +22,7 @@ import io.tributary.training.natives.PlatformSupport;
 import io.tributary.training.torch.TorchEngine;
 import io.tributary.training.torch.TorchRuntime;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,6 +39,7 @@ public final class PretrainedEngines implements LanguageModelEngine.Factory, Aut
   private final TorchRuntime runtime; // null with engine: dl4j
   private volatile boolean installed;
   private volatile boolean quantizes;
+  private volatile boolean gpuWorks;
 
   /**
    * Starts nothing yet.
@@ -103,8 +105,10 @@ public final class PretrainedEngines implements LanguageModelEngine.Factory, Aut
     if (model.base() != null) {
       try {
         PlatformSupport.require(model.base().vision() == null);
-        if (backend.onGpu() && !goesToPyTorch(model)) {
-          GpuSupport.require();
+        if (backend.onGpu() && !gpuWorks && !goesToPyTorch(model)) {
+          List<GpuCard> gpus = GpuCard.installed();
+          GpuSupport.require(!gpus.isEmpty() && gpus.stream().allMatch(GpuCard::excludesDl4j));
+          gpuWorks = true;
         }
       } catch (UserErrorException e) {
         throw new TaskRefusedException(e.getMessage(), Outlook.UNSUITED.cause(e));

@@ -2,8 +2,6 @@ package io.tributary.training.natives;
 
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.system.NativeFailure;
-import io.tributary.training.GpuCard;
-import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 import org.nd4j.linalg.api.ndarray.INDArray;
@@ -13,29 +11,27 @@ import org.slf4j.LoggerFactory;
 /** Says whether a CUDA build can compute on a GPU, so that no site fetches a base in vain. */
 @NullMarked
 public final class GpuSupport {
-  /** Tried once, because ND4J cannot start again after it has failed. */
-  private static final Optional<String> PROBLEM = problem();
-
   private GpuSupport() {}
 
   /**
    * Starts ND4J and runs a kernel.
    *
+   * @param lacksKernels whether the GPU is known to be too old or too new, so that it is not tried
    * @throws UserErrorException with a reason that may leave the site
    */
-  public static void require() {
-    if (PROBLEM.isPresent()) {
+  public static void require(boolean lacksKernels) {
+    Optional<String> problem =
+        lacksKernels
+            ? Optional.of("ND4J's kernels are for compute capability 3.7 to 8.9")
+            : problem();
+    if (problem.isPresent()) {
       throw UserErrorException.failed(
           "this site has a CUDA build but no working GPU, because %s: run `tributary doctor` there, or state training: {backend: cpu} in its file, and start it again"
-              .formatted(PROBLEM.get()));
+              .formatted(problem.get()));
     }
   }
 
   private static Optional<String> problem() {
-    List<GpuCard> gpus = GpuCard.installed();
-    if (!gpus.isEmpty() && gpus.stream().allMatch(GpuCard::excludesDl4j)) {
-      return Optional.of("ND4J's kernels are for compute capability 3.7 to 8.9");
-    }
     try {
       if (Nd4j.getEnvironment().isCPU()) {
         return Optional.of("ND4J has started on the CPU");
