@@ -11,59 +11,81 @@ sections:
   - title: Fine-tuning on a CPU
     runs:
       - name: finetune
-        seconds: 300
-        command: ./tributary bench finetune --threads 2 --float32-only --turns <3|1> --output json
+        seconds: 900
+        command: ./tributary bench finetune --threads 2 --precision int8 --turns <3|1 --eager-only> --output json
         claims:
-          - {claim: "LoRA on conversations, SmolLM2-135M-Instruct", value: chat.float32.2.timeRatio,
-             ours: "{1000 / chat.float32.2.ours.tokensPerSecond} ms a token", beside: "{1000 / chat.float32.2.peer.tokensPerSecond} ms ({chat.float32.2.peer.name})"}
-          - {claim: "… peak memory", value: chat.float32.2.ours.peakBytes / chat.float32.2.peer.peakBytes,
-             ours: "{chat.float32.2.ours.peakBytes / 1e6} MB", beside: "{chat.float32.2.peer.peakBytes / 1e6} MB"}
-          - {claim: "LoRA on plain text, SmolLM2-135M-Instruct", value: plain.float32.2.timeRatio,
-             ours: "{1000 / plain.float32.2.ours.tokensPerSecond} ms a token", beside: "{1000 / plain.float32.2.peer.tokensPerSecond} ms ({plain.float32.2.peer.name})"}
-          - {claim: "LoRA on short texts, MiniLM", value: texts.float32.2.timeRatio,
-             ours: "{1000 / texts.float32.2.ours.tokensPerSecond} ms a token", beside: "{1000 / texts.float32.2.peer.tokensPerSecond} ms ({texts.float32.2.peer.name})"}
-          - {claim: "… peak memory", value: texts.float32.2.ours.peakBytes / texts.float32.2.peer.peakBytes,
-             ours: "{texts.float32.2.ours.peakBytes / 1e6} MB", beside: "{texts.float32.2.peer.peakBytes / 1e6} MB"}
+          - {claim: "LoRA on conversations, SmolLM2-135M-Instruct, in int8", value: chat.int8.2.timeRatio,
+             ours: "{1000 / chat.int8.2.ours.tokensPerSecond} ms a token, loss {chat.int8.2.ours.loss}", beside: "{1000 / chat.int8.2.peer.tokensPerSecond} ms, loss {chat.int8.2.peer.loss} ({chat.int8.2.peer.name})"}
+          - {claim: "… in float32", value: chat.float32.2.timeRatio,
+             ours: "{1000 / chat.float32.2.ours.tokensPerSecond} ms a token, loss {chat.float32.2.ours.loss}", beside: "{1000 / chat.float32.2.peer.tokensPerSecond} ms, loss {chat.float32.2.peer.loss}"}
+          - {claim: "… peak memory", value: chat.int8.2.ours.peakBytes / chat.int8.2.peer.peakBytes,
+             ours: "{chat.int8.2.ours.peakBytes / 1e6} MB", beside: "{chat.int8.2.peer.peakBytes / 1e6} MB"}
+          - {claim: "LoRA on plain text, SmolLM2-135M-Instruct, in int8", value: plain.int8.2.timeRatio,
+             ours: "{1000 / plain.int8.2.ours.tokensPerSecond} ms a token, loss {plain.int8.2.ours.loss}", beside: "{1000 / plain.int8.2.peer.tokensPerSecond} ms, loss {plain.int8.2.peer.loss} ({plain.int8.2.peer.name})"}
+          - {claim: "… in float32", value: plain.float32.2.timeRatio,
+             ours: "{1000 / plain.float32.2.ours.tokensPerSecond} ms a token, loss {plain.float32.2.ours.loss}", beside: "{1000 / plain.float32.2.peer.tokensPerSecond} ms, loss {plain.float32.2.peer.loss}"}
+          - {claim: "LoRA on short texts, MiniLM, in int8", value: texts.int8.2.timeRatio,
+             ours: "{1000 / texts.int8.2.ours.tokensPerSecond} ms a token, loss {texts.int8.2.ours.loss}", beside: "{1000 / texts.int8.2.peer.tokensPerSecond} ms, loss {texts.int8.2.peer.loss} ({texts.int8.2.peer.name})"}
+          - {claim: "… in float32", value: texts.float32.2.timeRatio,
+             ours: "{1000 / texts.float32.2.ours.tokensPerSecond} ms a token, loss {texts.float32.2.ours.loss}", beside: "{1000 / texts.float32.2.peer.tokensPerSecond} ms, loss {texts.float32.2.peer.loss}"}
+          - {claim: "… peak memory", value: texts.int8.2.ours.peakBytes / texts.int8.2.peer.peakBytes,
+             ours: "{texts.int8.2.ours.peakBytes / 1e6} MB", beside: "{texts.int8.2.peer.peakBytes / 1e6} MB"}
+          - {claim: "LoRA on images, DINOv2-small, in int8", value: images.int8.2.timeRatio,
+             ours: "{1000 / images.int8.2.ours.tokensPerSecond} ms a token, loss {images.int8.2.ours.loss}", beside: "{1000 / images.int8.2.peer.tokensPerSecond} ms, loss {images.int8.2.peer.loss} ({images.int8.2.peer.name})"}
+          - {claim: "… in float32", value: images.float32.2.timeRatio,
+             ours: "{1000 / images.float32.2.ours.tokensPerSecond} ms a token, loss {images.float32.2.ours.loss}", beside: "{1000 / images.float32.2.peer.tokensPerSecond} ms, loss {images.float32.2.peer.loss}"}
+          - {claim: "… peak memory", value: images.int8.2.ours.peakBytes / images.int8.2.peer.peakBytes,
+             ours: "{images.int8.2.ours.peakBytes / 1e6} MB", beside: "{images.int8.2.peer.peakBytes / 1e6} MB"}
           - {claim: "Full fine-tuning, MiniLM", value: full.float32.2.timeRatio,
-             ours: "{1000 / full.float32.2.ours.tokensPerSecond} ms a token", beside: "{1000 / full.float32.2.peer.tokensPerSecond} ms ({full.float32.2.peer.name})"}
+             ours: "{1000 / full.float32.2.ours.tokensPerSecond} ms a token, loss {full.float32.2.ours.loss}", beside: "{1000 / full.float32.2.peer.tokensPerSecond} ms, loss {full.float32.2.peer.loss} ({full.float32.2.peer.name})"}
           - {claim: "… peak memory", value: full.float32.2.ours.peakBytes / full.float32.2.peer.peakBytes,
              ours: "{full.float32.2.ours.peakBytes / 1e6} MB", beside: "{full.float32.2.peer.peakBytes / 1e6} MB"}
-          - {claim: "LoRA with DP-SGD, MiniLM", value: dp-sgd.float32.2.timeRatio,
-             ours: "{1000 / dp-sgd.float32.2.ours.tokensPerSecond} ms a token", beside: "{1000 / dp-sgd.float32.2.peer.tokensPerSecond} ms ({dp-sgd.float32.2.peer.name})"}
+          - {claim: "LoRA with DP-SGD, MiniLM, in int8", value: dp-sgd.int8.2.timeRatio,
+             ours: "{1000 / dp-sgd.int8.2.ours.tokensPerSecond} ms a token, loss {dp-sgd.int8.2.ours.loss}", beside: "{1000 / dp-sgd.int8.2.peer.tokensPerSecond} ms, loss {dp-sgd.int8.2.peer.loss} ({dp-sgd.int8.2.peer.name})"}
+          - {claim: "… in float32", value: dp-sgd.float32.2.timeRatio,
+             ours: "{1000 / dp-sgd.float32.2.ours.tokensPerSecond} ms a token, loss {dp-sgd.float32.2.ours.loss}", beside: "{1000 / dp-sgd.float32.2.peer.tokensPerSecond} ms, loss {dp-sgd.float32.2.peer.loss}"}
           - {claim: "Generation, SmolLM2-135M-Instruct", value: generate.float32.2.timeRatio,
              ours: "{1000 / generate.float32.2.ours.tokensPerSecond} ms a token", beside: "{1000 / generate.float32.2.peer.tokensPerSecond} ms ({generate.float32.2.peer.name})"}
 
       - name: federation
-        seconds: 120
-        command: ./tributary bench federation --rounds <10|1> --output json
+        seconds: 180
+        command: ./tributary bench federation --precision int8 --rounds <10|1> --output json
         claims:
-          - {claim: "A whole LoRA job, MiniLM, two sites, ten rounds", value: ours.seconds / peer.seconds,
-             ours: "{ours.seconds} s", beside: "{peer.seconds} s ({peer.name} with PEFT)"}
+          - {claim: "A whole LoRA job, MiniLM, two sites, ten rounds, in int8", value: ours.seconds / peer.seconds,
+             ours: "{ours.seconds} s, loss {ours.loss}", beside: "{peer.seconds} s, loss {peer.loss} ({peer.name} with PEFT)"}
+          - {claim: "… in float32", value: float32.seconds / peer.seconds,
+             ours: "{float32.seconds} s, loss {float32.loss}", beside: "{peer.seconds} s, loss {peer.loss}"}
           - {claim: "… memory of all processes", value: ours.peakBytes / peer.peakBytes,
              ours: "{ours.peakBytes / 1e6} MB", beside: "{peer.peakBytes / 1e6} MB"}
           - {claim: "… bytes that the sites send (and receive, for us with the base model)", value: ours.upBytes / peer.upBytes,
              ours: "{ours.upBytes / 1e6} MB ({ours.downBytes / 1e6})", beside: "{peer.upBytes / 1e6} MB ({peer.downBytes / 1e6})"}
     notes: |
-      Every ratio on this page is our time, memory or bytes divided by those of the peer, so **lower is better**. All rows are in float32, and steps use two threads.
-      Images have [their own figures](reference/images.md#speed-memory-and-accuracy), and so has [the quality of the models](reference/fine-tuning-quality.md). GPUs and bfloat16 are not measured.
+      Every ratio on this page is our time, memory or bytes divided by those of the peer, so **lower is better**. Steps use two threads.
+      **The peer computes in float32.** A row in int8 needs [`precision: int8`](design/engines.md); the row in float32 below it compares equal arithmetic.
+      [The quality of the models](reference/fine-tuning-quality.md) has its own page. GPUs and bfloat16 are not measured.
 
       ## Method
 
       ```
       python3 -m venv peers && peers/bin/pip install -r lab/peers/requirements.txt
       export TRIBUTARY_PEER_PYTHON=$PWD/peers/bin/python
-      ./tributary bench finetune      # also one thread, bfloat16, and the loss reached
+      ./tributary bench finetune      # also one thread, auto and bfloat16
       ./tributary bench federation
       ./tributary bench all --report  # writes this page; --only RUN measures one run again
       ```
 
       - [lab/claims.yaml](../lab/claims.yaml) has each run's command, and this text. The speed of a shared machine varies by a third, so compare only within a row.
-      - **Steps.** Tributary and the peer are two processes that take turns on the same batches of Shakespeare's speeches, after two turns of warm-up. Padding is not counted.
-        LoRA has rank 8 on all linear layers. Our query, key and value share one matrix A, so we train and send fewer values. We compute a prefix that conversations share only once.
-      - **The peer** gets SDPA, fused AdamW, batches grouped by length, no logits for a prompt, no dropout, and tcmalloc where it is installed. It runs without `torch.compile`.
+      - **Steps.** The peer and each of our precisions are processes that take turns on the same batches, after two turns of warm-up. So all our precisions are divided by the same time.
+        The texts are Shakespeare's speeches, and padding is not counted. The images are drawn stripes, which each step decodes; a patch counts as a token.
+        LoRA has rank 8 on all linear layers. We compute a prefix that conversations share only once.
+      - **Losses** are validation losses after the last turn, ours on the exact base. The peer starts from our A and head. Where layers share one A, as our query, key and value do, it ties its copies.
+        With DP-SGD each side draws its own noise, so those losses differ by chance.
+      - **The peer** gets SDPA, fused AdamW, batches grouped by length, no logits for a prompt, no dropout, and tcmalloc where it is installed.
+        It trains both with and without `torch.compile` on its blocks, and the faster counts, with the memory of the uncompiled one. Compiling is not timed. If it fails, as without a C++ compiler, the output says so.
         Opacus computes a batch of 64 in four parts of similar length. Generation is a prompt and 32 greedy tokens; the peer has no adapter to compute.
       - **The whole job** counts from the start of the server to the end of the last process, with one thread a site and validation after each round. Ours has mutual TLS, writes its ledger, and sends the base model.
-        Flower has no TLS, finds the base model on disk, and keeps it loaded between rounds (`start_client`).
+        Flower has no TLS, finds the base model on disk, and keeps it loaded between rounds (`start_client`). It is not compiled, since compiling would count here.
+        It has our first weights and validation sets, but draws its own batches. It does not tie its copies of A, so it sends more values.
       - **Memory** is the peak of resident memory. A spread is the smallest and the largest value, with the number of values.
 
   - title: Small models without a pretrained base

@@ -4,6 +4,7 @@ import importlib
 import importlib.metadata
 import json
 import random
+import re
 from collections.abc import Iterator, Sequence
 from enum import Enum
 from pathlib import Path
@@ -14,6 +15,7 @@ torch, transformers, peft = map(importlib.import_module, ("torch", "transformers
 
 IGNORED = -100
 GROUPED_BATCHES = 50  # what transformers' Trainer sorts at once for group_by_length
+POOLED_HEADS = [("bert.pooler.dense", "classifier"), ("pre_classifier", "classifier"), ("classifier.dense", "classifier.out_proj")]
 
 
 class Head(Enum):
@@ -61,6 +63,11 @@ def embeds_by_mean(name: str) -> bool:
     return bool(file and json.loads(Path(file).read_text("utf-8")).get("pooling_mode_mean_tokens"))
 
 
+def plain_name(tensor: str) -> str:
+    """Without what PEFT and Opacus add to it."""
+    return re.sub(r"^(_module\.)?base_model\.model\.|(\.modules_to_save)?\.default", "", tensor)
+
+
 class Model:
     """With SDPA, fused AdamW, and no dropout, which Tributary has not either."""
 
@@ -68,8 +75,8 @@ class Model:
         torch.manual_seed(seed)
         self.head, self.bfloat16 = head, bfloat16
         self.present: Any = None
-        averages = head is Head.SEQ_CLS and classes > 0 and embeds_by_mean(name)
-        if averages:  # Tributary's head is one linear layer without a pooler, as a tagger has it
+        self.averages = head is Head.SEQ_CLS and classes > 0 and embeds_by_mean(name)
+        if self.averages:  # Tributary's head is one linear layer without a pooler, as a tagger has it
             head = Head.TOKEN_CLS
         self.network = getattr(transformers, head.value).from_pretrained(
             name,
@@ -78,7 +85,7 @@ class Model:
             attn_implementation="sdpa",
             **({"num_labels": classes} if classes else {}),
         )
-        if averages:
+        if self.averages:
             self.network.dropout.register_forward_hook(lambda _module, _given, states: self.normalized_mean(states))
         if lora:
             rules = peft.LoraConfig(r=8, lora_alpha=16, target_modules="all-linear", task_type=head.name)
@@ -91,6 +98,33 @@ class Model:
         self.trained = [tensor for tensor in self.network.parameters() if tensor.requires_grad]
         for tensor in self.trained:
             tensor.data = tensor.data.float()
+
+    def start_from(self, export: Path) -> None:
+        """Takes every trained tensor from an export of Tributary, which is an adapter or a whole model."""
+        stored = importlib.import_module("safetensors.torch").load_file(next(export.glob("*.safetensors")))
+        tensors = {plain_name(name): tensor for name, tensor in stored.items()}
+        if self.averages:  # the export reaches our one linear layer through a pooler in its linear range
+            pooler, last = next(names for names in POOLED_HEADS if f"{names[0]}.weight" in tensors)
+            weight = tensors[f"{last}.weight"]
+            tensors["classifier.bias"] = tensors[f"{last}.bias"] + weight @ tensors[f"{pooler}.bias"]
+            tensors["classifier.weight"] = weight @ tensors[f"{pooler}.weight"]
+        for name, tensor in self.network.named_parameters():
+            if tensor.requires_grad:
+                tensor.data.copy_(tensors[plain_name(name)])
+
+    def tie_equal_adapters(self) -> None:
+        """Layers that share one A in Tributary start with equal copies. Tied, they also take the same steps."""
+        distinct: dict[bytes, Any] = {}
+        for name, module in self.network.named_modules():
+            if name.endswith("lora_A.default"):
+                module.weight = distinct.setdefault(module.weight.detach().numpy().tobytes(), module.weight)
+        self.trained = [tensor for tensor in self.network.parameters() if tensor.requires_grad]
+
+    def compile_blocks(self) -> None:
+        """PyTorch's regional compilation: all blocks share their code, and it serves batches of any length."""
+        for module in self.network.modules():
+            if isinstance(module, transformers.GradientCheckpointingLayer):
+                module.compile(dynamic=True)
 
     def normalized_mean(self, states: Any) -> Any:
         return torch.nn.functional.layer_norm((states * self.present[..., None]).sum(1), states.shape[-1:], eps=1e-12)
@@ -135,7 +169,7 @@ class ImageModel(Model):
 
     def __init__(self, name: str, files: Sequence[str], classes: int, *, lora: bool, seed: int) -> None:
         torch.manual_seed(seed)
-        self.head, self.files = Head.SEQ_CLS, files
+        self.head, self.files, self.averages = Head.SEQ_CLS, files, False
         self.processor = transformers.AutoImageProcessor.from_pretrained(name)
         self.network = transformers.AutoModelForImageClassification.from_pretrained(name, **({"num_labels": classes} if classes else {}))
         if lora:

@@ -1,12 +1,15 @@
 package io.tributary.lab;
 
+import io.tributary.common.usage.Require;
 import io.tributary.cli.Usage;
 import io.tributary.cli.progress.LiveLine;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.lab.bench.PyTorchPeer;
 import io.tributary.lab.finetune.JobComparison;
 import io.tributary.lab.finetune.Material;
 import io.tributary.lab.finetune.PlayData;
+import io.tributary.training.engine.Precision;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -47,11 +50,18 @@ final class BenchFederationCommand extends Benchmark {
   @Option(names = "--rounds", description = "Default: ${DEFAULT-VALUE}.")
   private int rounds = 10;
 
-  private record Result(JobComparison.Side ours, JobComparison.Side peer) {}
+  @Option(
+      names = "--precision",
+      description = "The one that we measure beside float32. Default: ${DEFAULT-VALUE}.")
+  private String precision = "auto";
+
+  private record Result(
+      JobComparison.Side ours, JobComparison.Side float32, JobComparison.Side peer) {}
 
   @Override
   public Integer call() throws IOException, InterruptedException {
     Usage.requireRange("--rounds", rounds, 1, 100);
+    Precision wanted = Require.checked(() -> Precision.of("--precision", precision));
     String found = PyTorchPeer.pythonWith(python, List.of("torch", "transformers", "peft", "flwr"));
     try (ScratchDirectory scratch = ScratchDirectory.create("bench")) {
       scratch.endFirst(
@@ -62,14 +72,16 @@ final class BenchFederationCommand extends Benchmark {
               sites == null ? PlayData.texts(scratch.path(), 2) : sites,
               rounds,
               scratch.path());
-      LiveLine.show("job 1 of 2: Tributary");
-      JobComparison.Side ours = job.ours();
-      LiveLine.show("job 2 of 2: Flower");
+      LiveLine.show("job 1 of 3: Tributary");
+      JobComparison.Side ours = job.ours(wanted);
+      LiveLine.show("job 2 of 3: Flower");
       JobComparison.Side peer = job.flower(found);
+      LiveLine.show("job 3 of 3: Tributary in float32");
+      JobComparison.Side exact = Kinds.with(job.ours(Precision.FLOAT32), "name", "... in float32");
       return print(
-          new Result(ours, peer),
+          new Result(ours, exact, peer),
           out -> {
-            for (JobComparison.Side side : List.of(ours, peer)) {
+            for (JobComparison.Side side : List.of(ours, exact, peer)) {
               out.printf(
                   Locale.ROOT,
                   "%-14s %6.1f s, %.1f MB up, %.1f MB down, %.0f MB in all processes, validation loss %.3f%n",
@@ -82,8 +94,9 @@ final class BenchFederationCommand extends Benchmark {
             }
             out.printf(
                 Locale.ROOT,
-                "Ours / Flower's: time %.2f, memory %.2f. Only our bytes down include the base model.%n",
+                "Ours / Flower's: time %.2f (%.2f in float32, as Flower computes), memory %.2f. Only our bytes down include the base model.%n",
                 ours.seconds() / peer.seconds(),
+                exact.seconds() / peer.seconds(),
                 (double) ours.peakBytes() / (double) peer.peakBytes());
           });
     }

@@ -5,6 +5,7 @@ import io.tributary.cli.Usage;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.store.Json;
 import io.tributary.common.store.ScratchDirectory;
+import io.tributary.common.usage.Require;
 import io.tributary.lab.bench.PyTorchPeer;
 import io.tributary.lab.finetune.Material;
 import io.tributary.lab.finetune.PlayData;
@@ -20,6 +21,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -56,8 +58,21 @@ final class BenchFinetuneCommand extends Benchmark {
   @Option(names = "--turns", description = "Timed turns of each side. Default: ${DEFAULT-VALUE}.")
   private int turns = 4;
 
-  @Option(names = "--float32-only", description = "Leave out the rows of bfloat16.")
+  @Option(
+      names = "--precision",
+      split = ",",
+      paramLabel = "NAME",
+      description = "Those that we measure beside float32. Default: auto,int8,bfloat16.")
+  private List<String> precisions = List.of("auto", "int8", "bfloat16");
+
+  @Option(names = "--float32-only", description = "Short for --precision float32.")
   private boolean float32Only;
+
+  @Option(names = "--eager-only", description = "Do not try torch.compile for the peer.")
+  private boolean eagerOnly;
+
+  @Option(names = "--image-model", description = "Default: ${DEFAULT-VALUE}.")
+  private String imageModel = Material.IMAGE_MODEL;
 
   @Option(names = "--chat-model", description = "Default: ${DEFAULT-VALUE}.")
   private String chatModel = Material.CHAT_MODEL;
@@ -83,12 +98,26 @@ final class BenchFinetuneCommand extends Benchmark {
       description = "CSV with the columns text and label. Default: Shakespeare's speeches.")
   private Path texts;
 
+  @Option(
+      names = "--images",
+      paramLabel = "DIRECTORY",
+      description = "A folder of images for each class. Default: drawn stripes.")
+  private Path images;
+
+  private final Set<String> notes = new LinkedHashSet<>();
   private final Set<String> peers = new LinkedHashSet<>();
 
   @Override
   public Integer call() throws IOException, InterruptedException {
     Usage.requireRange("--turns", turns, 1, 1000);
     threads.forEach(count -> Usage.requireRange("--threads", count, 1, 1024));
+    List<Precision> wanted =
+        float32Only
+            ? List.of(Precision.FLOAT32)
+            : Stream.concat(precisions.stream(), Stream.of("float32"))
+                .distinct()
+                .map(word -> Require.checked(() -> Precision.of("--precision", word)))
+                .toList();
     List<String> packages = new ArrayList<>(List.of("torch", "transformers", "peft"));
     if (workloads.contains(Workload.DP_SGD)) {
       packages.add("opacus");
@@ -97,19 +126,6 @@ final class BenchFinetuneCommand extends Benchmark {
     ObjectNode results = Json.MAPPER.createObjectNode();
     try (ScratchDirectory scratch = ScratchDirectory.create("bench")) {
       Path directory = scratch.path();
-      Material talks =
-          new Material(
-              chatModel,
-              (chat == null ? PlayData.conversations(directory) : chat).toString(),
-              false);
-      Material text =
-          new Material(
-              chatModel, (plain == null ? PlayData.plainText(directory) : plain).toString(), false);
-      Material labelled =
-          new Material(
-              textModel,
-              (texts == null ? PlayData.texts(directory, 1).get(0) : texts).toString(),
-              true);
       row(
           "workload",
           "threads",
@@ -119,16 +135,11 @@ final class BenchFinetuneCommand extends Benchmark {
           "peak MB",
           "loss reached",
           "of limit");
-      for (Workload workload : workloads) {
+      for (Workload workload : new LinkedHashSet<>(workloads)) {
         LiveLine.show(workload + ": reads model and data");
-        Material material =
-            workload.classifies() ? labelled : workload == Workload.PLAIN ? text : talks;
-        StepComparison steps = new StepComparison(workload, material, turns, directory);
-        ObjectNode own = results.putObject(workload.toString());
-        compare(workload, steps, Precision.FLOAT32, own);
-        if (!float32Only && workload != Workload.DP_SGD && workload != Workload.GENERATE) {
-          compare(workload, steps, Precision.BFLOAT16, own);
-        }
+        StepComparison steps =
+            new StepComparison(workload, material(workload, directory), turns, directory);
+        compare(workload, steps, wanted, results.putObject(workload.toString()));
       }
     }
     return print(
@@ -138,54 +149,101 @@ final class BenchFinetuneCommand extends Benchmark {
           out.println(
               "The limit is the rate of the best large matrix product. Our share counts the products that we skip too.");
           out.println("Peer: " + String.join(", ", peers) + ".");
-          if (!float32Only && !hasBfloat16()) {
-            out.println(
-                "This processor has no bfloat16 instructions: that loss comes from the same rounding in software.");
-          }
+          out.println(
+              "The peer computes in float32, except in a row of bfloat16. Both sides start from the same weights.");
+          notes.forEach(out::println);
         });
   }
 
-  private static boolean hasBfloat16() {
-    return Processor.hasBfloat16();
+  private Material material(Workload workload, Path directory) throws IOException {
+    Path data =
+        switch (workload) {
+          case CHAT, GENERATE -> chat == null ? PlayData.conversations(directory) : chat;
+          case PLAIN -> plain == null ? PlayData.plainText(directory) : plain;
+          case TEXTS, FULL, DP_SGD -> texts == null ? PlayData.texts(directory, 1).get(0) : texts;
+          case IMAGES -> images == null ? PlayData.images(directory) : images;
+        };
+    String classifier = workload == Workload.IMAGES ? imageModel : textModel;
+    return new Material(
+        workload.classifies() ? classifier : chatModel, data.toString(), workload.classifies());
   }
 
   private void compare(
-      Workload workload, StepComparison steps, Precision precision, ObjectNode results)
+      Workload workload, StepComparison steps, List<Precision> wanted, ObjectNode results)
       throws IOException {
-    ObjectNode own = results.putObject(precision.toString());
-    if (precision == Precision.BFLOAT16 && !hasBfloat16()) {
-      int count = Collections.max(threads);
-      StepComparison.Side ours = steps.alone(count, precision);
-      own.putObject(String.valueOf(count)).putObject("ours").put("loss", ours.loss());
-      row(
-          workload,
-          count,
-          precision,
-          "not measured",
-          "-",
-          "-",
-          String.format(Locale.ROOT, "%.3f / -", ours.loss()),
-          "-");
+    List<Precision> besideFloat32 =
+        workload == Workload.GENERATE
+            ? List.of(Precision.FLOAT32)
+            : wanted.stream().filter(each -> each != Precision.BFLOAT16).toList();
+    measure(workload, steps, besideFloat32, Precision.FLOAT32, results);
+    if (!wanted.contains(Precision.BFLOAT16)
+        || Set.of(Workload.DP_SGD, Workload.IMAGES, Workload.GENERATE).contains(workload)) {
       return;
     }
-    for (int count : threads) {
-      StepComparison.Result both = steps.beside(python, count, precision);
-      StepComparison.Side ours = both.ours();
-      StepComparison.Side peer = both.peer();
-      own.set(String.valueOf(count), Json.MAPPER.valueToTree(both));
-      peers.addAll(List.of(peer.name().split(", ", -1)));
-      row(
-          workload,
-          count,
-          precision,
-          String.format(Locale.ROOT, "%.1f / %.1f", ours.tokensPerSecond(), peer.tokensPerSecond()),
-          String.format(Locale.ROOT, "%.2f", both.timeRatio()),
-          String.format(Locale.ROOT, "%.0f / %.0f", ours.peakBytes() / 1e6, peer.peakBytes() / 1e6),
-          ours.loss() == null
-              ? "-"
-              : String.format(Locale.ROOT, "%.3f / %.3f", ours.loss(), peer.loss()),
-          String.format(Locale.ROOT, "%.0f %%", 100 * both.shareOfLimit()));
+    if (Processor.hasBfloat16()) {
+      measure(workload, steps, List.of(Precision.BFLOAT16), Precision.BFLOAT16, results);
+      return;
     }
+    int count = Collections.max(threads);
+    Double loss = steps.alone(count, Precision.BFLOAT16).loss();
+    results
+        .putObject(Precision.BFLOAT16.toString())
+        .putObject(String.valueOf(count))
+        .putObject("ours")
+        .put("loss", loss);
+    row(
+        workload,
+        count,
+        Precision.BFLOAT16,
+        "not measured",
+        "-",
+        "-",
+        String.format(Locale.ROOT, "%.3f / -", loss),
+        "-");
+    notes.add(
+        "This processor has no bfloat16 instructions: that loss comes from the same rounding in software.");
+  }
+
+  private void measure(
+      Workload workload,
+      StepComparison steps,
+      List<Precision> ours,
+      Precision ofPeer,
+      ObjectNode results)
+      throws IOException {
+    // In generation each block has its own place in the cache, so the blocks cannot share code.
+    boolean compiles = !eagerOnly && workload != Workload.GENERATE;
+    for (int count : threads) {
+      steps
+          .beside(python, count, ours, ofPeer, compiles)
+          .forEach(
+              (precision, both) -> {
+                results
+                    .withObjectProperty(precision.toString())
+                    .set(String.valueOf(count), Json.MAPPER.valueToTree(both));
+                peers.addAll(List.of(both.peer().name().split(", ", -1)));
+                notes.add(
+                    "torch.compile (%s, %s, threads %d): %s."
+                        .formatted(workload, ofPeer, count, both.compilation()));
+                show(workload, count, precision, both);
+              });
+    }
+  }
+
+  private void show(Workload workload, int count, Precision precision, StepComparison.Result both) {
+    StepComparison.Side ours = both.ours();
+    StepComparison.Side peer = both.peer();
+    row(
+        workload,
+        count,
+        precision,
+        String.format(Locale.ROOT, "%.1f / %.1f", ours.tokensPerSecond(), peer.tokensPerSecond()),
+        String.format(Locale.ROOT, "%.2f", both.timeRatio()),
+        String.format(Locale.ROOT, "%.0f / %.0f", ours.peakBytes() / 1e6, peer.peakBytes() / 1e6),
+        ours.loss() == null
+            ? "-"
+            : String.format(Locale.ROOT, "%.3f / %.3f", ours.loss(), peer.loss()),
+        String.format(Locale.ROOT, "%.0f %%", 100 * both.shareOfLimit()));
   }
 
   private void row(Object... cells) {

@@ -48,14 +48,19 @@ class BenchFinetuneIT {
     List<String> lines =
         bench(
             0,
-            "--workloads texts --threads 1 --turns 1 --float32-only --output json --python %s --texts %s"
+            "--workloads texts --threads 1 --turns 1 --precision int8 --eager-only --output json --python %s --texts %s"
                 .formatted(python, texts));
-    JsonNode both = Json.MAPPER.readTree(lines.get(lines.size() - 1)).at("/texts/float32/1");
+    JsonNode rows = Json.MAPPER.readTree(lines.get(lines.size() - 1)).get("texts");
+    JsonNode both = rows.at("/float32/1");
+    assertThat(rows.at("/int8/1/peer")).isEqualTo(both.get("peer"));
+    assertThat(rows.at("/int8/1/ours/loss").asDouble())
+        .isPositive()
+        .isCloseTo(both.at("/peer/loss").asDouble(), within(0.1));
     assertThat(both.at("/peer/name").asText()).contains("PyTorch 2", "PEFT");
     assertThat(both.at("/ours/loss").asDouble())
         .isPositive()
         .isLessThan(0.8 * Math.log(2))
-        .isCloseTo(both.at("/peer/loss").asDouble(), within(0.1));
+        .isCloseTo(both.at("/peer/loss").asDouble(), within(0.001));
     // Ten batches of 16 texts, each of two words between two marks.
     assertThat(both.at("/ours/tokensPerSecond").asDouble() * both.at("/ours/seconds/0").asDouble())
         .isCloseTo(10 * 16 * 4, within(1e-6));

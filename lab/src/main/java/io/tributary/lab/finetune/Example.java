@@ -1,13 +1,20 @@
 package io.tributary.lab.finetune;
 
+import io.tributary.client.data.SiteImages;
+import io.tributary.client.data.images.Preprocessing;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.VisionRules;
+import io.tributary.training.engine.BatchImage;
 import io.tributary.training.engine.TokenBatch;
+import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.Examples;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 
 /**
  * Tokens, and what to answer: at each position, or once for the text. A negative target is not
- * asked for.
+ * asked for. An image has one input, its index in the plan's files.
  */
 record Example(List<Integer> inputs, List<Integer> targets) {
   /** What a batch of one holds. */
@@ -19,7 +26,35 @@ record Example(List<Integer> inputs, List<Integer> targets) {
         IntStream.range(0, Math.min(one.slots(), inputs.size())).mapToObj(one::target).toList());
   }
 
-  /** A list as the engine reads it. */
+  /** At most so many of a job's validation examples, evenly spread. */
+  static List<Example> validation(JobSpec job, ExampleSource source, int max) {
+    TokenBatch one = TokenBatch.of(job.model().textConfig(), 1);
+    Examples all = source.heldOut();
+    int count = Math.min(all.count(), max);
+    List<Example> chosen = new ArrayList<>();
+    for (long i = 0; i < count; i++) {
+      one.clear();
+      all.fill((int) (i * all.count() / count), one, 0);
+      chosen.add(of(one));
+    }
+    return chosen;
+  }
+
+  /** A list of images as the engine reads it. */
+  static Examples all(List<Example> examples, SiteImages images, VisionRules vision) {
+    return Examples.of(
+        examples.size(),
+        (index, batch, sequence) -> {
+          int image = examples.get(index).inputs().get(0);
+          batch.setImage(
+              sequence,
+              new BatchImage(
+                  () -> Preprocessing.normalized(images.pixels(image, vision), vision), null));
+          batch.setLabel(sequence, examples.get(index).targets().get(0));
+        });
+  }
+
+  /** A list of texts as the engine reads it. */
   static Examples all(List<Example> examples, boolean classifies) {
     return Examples.of(
         examples.size(),

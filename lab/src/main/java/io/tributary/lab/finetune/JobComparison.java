@@ -1,14 +1,19 @@
 package io.tributary.lab.finetune;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.cli.Distribution;
+import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.store.Json;
 import io.tributary.lab.bench.PyTorchPeer;
 import io.tributary.lab.link.FaultyLink;
 import io.tributary.simulation.FederationHome;
 import io.tributary.simulation.Launcher;
 import io.tributary.simulation.LoopbackPort;
+import io.tributary.training.engine.Precision;
+import io.tributary.training.examples.ExampleSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,7 +57,7 @@ public final class JobComparison {
   }
 
   /** Runs a coordinator and sites that do not have the base model yet. */
-  public Side ours() throws IOException, InterruptedException {
+  public Side ours(Precision precision) throws IOException, InterruptedException {
     Map<String, FederationHome.SiteFiles> data = new LinkedHashMap<>();
     for (Path file : files) {
       data.put(
@@ -65,7 +70,16 @@ public final class JobComparison {
     try (FaultyLink link = FaultyLink.to(port)) {
       FederationHome home =
           FederationHome.createWith(
-              directory.resolve("ours"), job, data, link.port(), Clock.systemUTC());
+              Files.createTempDirectory(directory, "job").resolve("ours"),
+              job,
+              data,
+              link.port(),
+              Clock.systemUTC());
+      for (var site : home.sites()) {
+        ObjectNode keys = ConfigReader.readYaml(home.siteConfig(site), ObjectNode.class);
+        keys.withObjectProperty("training").put("precision", precision.toString());
+        Files.writeString(home.siteConfig(site), keys.toString());
+      }
       Path config = home.coordinatorConfig();
       Files.writeString(
           config, Files.readString(config).replace("port: " + link.port(), "port: " + port));
@@ -100,25 +114,32 @@ public final class JobComparison {
   public Side flower(String python) throws IOException, InterruptedException {
     int port = LoopbackPort.free();
     try (FaultyLink link = FaultyLink.to(port)) {
-      return run(
-          script(python, "server", port, files.size(), job.rounds()),
-          files.stream()
-              .map(
-                  file ->
-                      script(
-                          python,
-                          "site",
-                          link.port(),
-                          material.model(),
-                          file,
-                          job.local().steps(),
-                          job.local().batchSize(),
-                          job.local().learningRate(),
-                          job.data().heldOutShare()))
-              .toList(),
-          link,
-          "loss");
+      Path start = directory.resolve("start");
+      FirstWeights.export(job, start);
+      List<ProcessBuilder> sites = new ArrayList<>();
+      for (Path file : files) {
+        sites.add(
+            script(
+                python,
+                "site",
+                link.port(),
+                material.model(),
+                file,
+                job.local().steps(),
+                job.local().batchSize(),
+                job.local().learningRate(),
+                start,
+                writeValidation(file)));
+      }
+      return run(script(python, "server", port, files.size(), job.rounds()), sites, link, "loss");
     }
+  }
+
+  private Path writeValidation(Path site) throws IOException {
+    ExampleSource source = new Material(material.model(), site.toString(), true).examples(job);
+    return Files.write(
+        Files.createTempFile(directory, "validation", ".json"),
+        Json.MAPPER.writeValueAsBytes(Example.validation(job, source, Integer.MAX_VALUE)));
   }
 
   private static ProcessBuilder script(String python, Object... words) {

@@ -1,24 +1,33 @@
 package io.tributary.lab.finetune;
 
+import io.tributary.client.data.DataFormat;
+import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.internal.images.ImageListing;
+import io.tributary.client.train.ModelTrainer;
+import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.store.Json;
+import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * A model, and a site's data for it.
  *
  * @param model as in {@code model.from}
  * @param file JSON Lines with {@code messages}, plain text, or CSV with {@code text} and {@code
- *     label}
+ *     label}; or a directory with a folder of images for each class
  */
 public record Material(String model, String file, boolean labelled) {
   /** The default for conversations and plain text. */
@@ -26,6 +35,9 @@ public record Material(String model, String file, boolean labelled) {
 
   /** The default for labelled texts. */
   public static final String TEXT_MODEL = "sentence-transformers/all-MiniLM-L6-v2";
+
+  /** The default for images. */
+  public static final String IMAGE_MODEL = "facebook/dinov2-small";
 
   static final Map<String, String> COLUMNS =
       Map.of("format", "csv", "text", "text", "label", "label");
@@ -36,11 +48,39 @@ public record Material(String model, String file, boolean labelled) {
     file = Path.of(file).toAbsolutePath().toString();
   }
 
-  SiteData read() throws IOException {
-    Map<String, String> keys = new HashMap<>(labelled ? COLUMNS : Map.of());
+  private boolean holdsImages() {
+    return labelled && DataFormat.at(Path.of(file)) == DataFormat.IMAGES;
+  }
+
+  private DataSource source() throws IOException {
+    Map<String, String> keys = new HashMap<>(labelled && !holdsImages() ? COLUMNS : Map.of());
     keys.put("path", file);
-    return SiteData.read(
-        ConfigReader.readJson(Json.MAPPER.writeValueAsBytes(keys), DataSource.class, file), null);
+    return ConfigReader.readJson(Json.MAPPER.writeValueAsBytes(keys), DataSource.class, file);
+  }
+
+  SiteData read() throws IOException {
+    return SiteData.read(source(), null);
+  }
+
+  /** In the order in which a site reads them. */
+  List<ImageListing.Listed> images() throws IOException {
+    return ImageListing.of(source(), DataLimits.standard(), null);
+  }
+
+  private List<String> sortedClasses() throws IOException {
+    Stream<String> labels =
+        holdsImages()
+            ? images().stream().map(ImageListing.Listed::label)
+            : read().by(TextModelConfig.BYTES).orElseThrow().textsByLabel().keySet().stream();
+    return labels.distinct().sorted().toList();
+  }
+
+  ExampleSource examples(JobSpec job) throws IOException {
+    try (ModelTrainer trainer = new ModelTrainer(read())) {
+      return trainer.examples(job);
+    } catch (TaskRefusedException e) {
+      throw UserErrorException.failed(file + ": " + e.getMessage(), e);
+    }
   }
 
   /** The job with Tributary's defaults. */
@@ -49,6 +89,8 @@ public record Material(String model, String file, boolean labelled) {
         Map.of(
             "name",
             "bench",
+            "seed",
+            0,
             "rounds",
             rounds,
             "model",
@@ -58,11 +100,7 @@ public record Material(String model, String file, boolean labelled) {
                 "tuning",
                 Map.of("kind", workload == Workload.FULL ? "full" : "lora")),
             "data",
-            labelled
-                ? Map.of(
-                    "classes",
-                    read().by(TextModelConfig.BYTES).orElseThrow().textsByLabel().keySet())
-                : Map.of(),
+            labelled ? Map.of("classes", sortedClasses()) : Map.of(),
             "round",
             Map.of("cohort", sites),
             "local",

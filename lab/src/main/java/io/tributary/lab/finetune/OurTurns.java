@@ -1,10 +1,11 @@
 package io.tributary.lab.finetune;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.client.data.SiteImages;
 import io.tributary.client.data.TokenizedTexts;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.model.VisionRules;
 import io.tributary.common.store.Json;
 import io.tributary.training.PrivateSteps;
 import io.tributary.training.TrainingEngine;
@@ -14,6 +15,7 @@ import io.tributary.training.decode.TokenSampler;
 import io.tributary.training.engine.DecodingEngine;
 import io.tributary.training.engine.Precision;
 import io.tributary.training.examples.ExampleSource;
+import io.tributary.training.examples.Examples;
 import io.tributary.training.examples.SingleTexts;
 import java.io.BufferedReader;
 import java.io.EOFException;
@@ -22,7 +24,9 @@ import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.function.IntConsumer;
 
 /**
@@ -37,6 +41,7 @@ public final class OurTurns {
   private final TrainingEngine engine;
   private final BufferedReader orders =
       new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+  private final Optional<SiteImages> images;
   private float[] weights;
 
   private OurTurns(Plan plan, int threads, Precision precision) throws IOException {
@@ -45,7 +50,8 @@ public final class OurTurns {
     job = plan.material().job(plan.workload(), 1, 1);
     model = job.model().textConfig();
     engine = new TrainingEngine(threads, 1, precision).use(model);
-    weights = InitialWeights.create(model.layout(), 0);
+    weights = FirstWeights.of(job);
+    images = plan.images().isEmpty() ? Optional.empty() : plan.material().read().images();
   }
 
   /** Takes the plan's file, the number of threads and the precision. */
@@ -61,7 +67,7 @@ public final class OurTurns {
     switch (plan.workload()) {
       case GENERATE -> generate();
       case DP_SGD -> trainPrivately();
-      case CHAT, PLAIN, TEXTS, FULL ->
+      case CHAT, PLAIN, TEXTS, FULL, IMAGES ->
           byTurns(
               turn ->
                   weights =
@@ -79,7 +85,11 @@ public final class OurTurns {
     awaitOrder();
     ObjectNode end = Json.MAPPER.createObjectNode().put("name", "Tributary");
     if (!plan.validation().isEmpty()) {
-      end.put("loss", engine.evaluate(weights, source(0), done -> {}, () -> {}).meanLoss());
+      engine.close();
+      try (TrainingEngine exact = new TrainingEngine(engine.threads(), 1, Precision.FLOAT32)) {
+        end.put(
+            "loss", exact.use(model).evaluate(weights, source(0), done -> {}, () -> {}).meanLoss());
+      }
     }
     System.out.println(end.put("gflops", Processor.peakFlops(engine.threads(), precision) / 1e9));
   }
@@ -142,13 +152,19 @@ public final class OurTurns {
         });
   }
 
+  private Examples examples(List<Example> listed) {
+    return images.isPresent()
+        ? Example.all(listed, images.get(), VisionRules.of(model).orElseThrow())
+        : Example.all(listed, plan.classes() > 0);
+  }
+
   /** Each batch of the turn is an epoch, so that the engine's shuffling keeps it together. */
   private ExampleSource source(int turn) {
     return new ExampleSource.Of(
         model.contextLength(),
         plan.workload().batch,
-        (seed, epoch) -> Example.all(plan.turns().get(turn).get(epoch), plan.classes() > 0),
-        Example.all(plan.validation(), plan.classes() > 0),
+        (seed, epoch) -> examples(plan.turns().get(turn).get(epoch)),
+        examples(plan.validation()),
         plan.validation().stream().mapToLong(Example::asked).sum());
   }
 }

@@ -1,16 +1,15 @@
 package io.tributary.lab.finetune;
 
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteImages;
 import io.tributary.client.data.TokenizedTexts;
-import io.tributary.client.train.ModelTrainer;
-import io.tributary.client.train.TaskRefusedException;
+import io.tributary.client.data.internal.images.ImageListing;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.BatchStream;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.ExampleSource;
-import io.tributary.training.examples.Examples;
 import io.tributary.training.examples.SingleTexts;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -27,6 +26,7 @@ import java.util.stream.Stream;
  * @param classes 0 for a language model
  * @param noise DP-SGD's noise multiplier
  * @param turns the batches of each; the first ones warm up
+ * @param images their files; empty for texts
  */
 record Plan(
     Workload workload,
@@ -36,36 +36,42 @@ record Plan(
     double noise,
     int newTokens,
     List<List<List<Example>>> turns,
-    List<Example> validation) {
+    List<Example> validation,
+    List<String> images) {
   static final int WARMING_TURNS = 2;
   private static final int NEW_TOKENS = 32;
+  private static final int VALIDATION_IMAGES = 12;
 
   /** What transformers' Trainer sorts at once for {@code group_by_length}. */
   private static final int GROUPED_BATCHES = 50;
 
   static Plan of(Workload workload, Material material, JobSpec job, int timedTurns)
       throws IOException {
-    SiteData data = material.read();
-    ExampleSource source;
-    try (ModelTrainer trainer = new ModelTrainer(data)) {
-      source = trainer.examples(job);
-    } catch (TaskRefusedException e) {
-      throw UserErrorException.failed(material.file() + ": " + e.getMessage(), e);
-    }
-    TokenBatch one = TokenBatch.of(job.model().textConfig(), 1);
     int turns = WARMING_TURNS + timedTurns;
-    List<List<Example>> batches =
-        workload == Workload.DP_SGD
-            ? sampled(job, data, one, turns)
-            : grouped(workload, source, one, turns * workload.steps);
-    List<Example> validation = new ArrayList<>();
-    Examples kept = source.heldOut();
-    int count =
-        workload == Workload.GENERATE ? 0 : Math.min(kept.count(), workload.classifies() ? 100 : 4);
-    for (int i = 0; i < count; i++) {
-      one.clear();
-      kept.fill(i * kept.count() / count, one, 0);
-      validation.add(Example.of(one));
+    List<ImageListing.Listed> images = workload == Workload.IMAGES ? material.images() : List.of();
+    List<List<Example>> batches;
+    List<Example> validation;
+    if (workload == Workload.IMAGES) {
+      List<Example> all = shuffled(images, job, material);
+      validation = all.subList(0, VALIDATION_IMAGES);
+      List<Example> training = all.subList(VALIDATION_IMAGES, all.size());
+      batches =
+          parts(
+              IntStream.range(0, turns * workload.steps * workload.batch)
+                  .mapToObj(at -> training.get(at % training.size()))
+                  .toList(),
+              workload.batch);
+    } else {
+      ExampleSource source = material.examples(job);
+      TokenBatch one = TokenBatch.of(job.model().textConfig(), 1);
+      batches =
+          workload == Workload.DP_SGD
+              ? sampled(job, material.read(), one, turns)
+              : grouped(workload, source, one, turns * workload.steps);
+      validation =
+          workload == Workload.GENERATE
+              ? List.of()
+              : Example.validation(job, source, workload.classifies() ? 100 : 4);
     }
     return new Plan(
         workload,
@@ -75,7 +81,26 @@ record Plan(
         1,
         NEW_TOKENS,
         parts(batches, workload.steps),
-        validation);
+        validation,
+        images.stream().map(image -> image.file().toString()).toList());
+  }
+
+  private static List<Example> shuffled(
+      List<ImageListing.Listed> images, JobSpec job, Material material) throws IOException {
+    int count = material.read().images().map(SiteImages::count).orElse(0);
+    if (count <= VALIDATION_IMAGES || count != images.size()) {
+      throw UserErrorException.usage(
+          "--images has %d images in %d files but needs more than %d, each in a file of its own"
+              .formatted(count, images.size(), VALIDATION_IMAGES));
+    }
+    List<Example> all = new ArrayList<>();
+    for (ImageListing.Listed image : images) {
+      all.add(
+          new Example(
+              List.of(all.size()), List.of(job.data().classNames().indexOf(image.label()))));
+    }
+    Collections.shuffle(all, new Random(0));
+    return all;
   }
 
   /** Batches of like length, which spare the peer its padding. */
@@ -130,10 +155,14 @@ record Plan(
     return turns.stream().skip(WARMING_TURNS).flatMap(List::stream).flatMap(List::stream);
   }
 
+  private int tokens(Example example, TransformerConfig model) {
+    return workload == Workload.IMAGES ? model.contextLength() : example.inputs().size();
+  }
+
   /** Of the timed turns: the tokens without padding, or those that are written. */
-  long usefulTokens() {
+  long usefulTokens(TransformerConfig model) {
     return timed()
-        .mapToLong(example -> workload == Workload.GENERATE ? newTokens : example.inputs().size())
+        .mapToLong(example -> workload == Workload.GENERATE ? newTokens : tokens(example, model))
         .sum();
   }
 
@@ -152,14 +181,14 @@ record Plan(
         switch (workload) {
           case GENERATE -> 1;
           case FULL -> 3;
-          case CHAT, PLAIN, TEXTS, DP_SGD -> 2;
+          case CHAT, PLAIN, TEXTS, DP_SGD, IMAGES -> 2;
         };
     return 2.0
         * passes
         * timed()
             .mapToDouble(
                 example ->
-                    blocks * (example.inputs().size() + written)
+                    blocks * (tokens(example, model) + written)
                         + head * (double) (example.asked() + written))
             .sum();
   }

@@ -3,6 +3,7 @@ package io.tributary.lab.finetune;
 import io.tributary.common.store.Json;
 import io.tributary.examples.shakespeare.SpeakingRole;
 import io.tributary.examples.shakespeare.SpokenPlays;
+import java.awt.image.BufferedImage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,11 +13,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.stream.Stream;
+import javax.imageio.ImageIO;
 
 /**
- * The benchmarks' data where the user names none, from the three plays that come with the program.
+ * The benchmarks' data where the user names none, from the three plays that come with the program,
+ * and drawn images.
  */
 public final class PlayData {
+  private static final int IMAGES = 64;
+  private static final int IMAGE_EDGE = 300;
+
   private PlayData() {}
 
   private record Speech(SpeakingRole role, String text) {}
@@ -47,6 +53,26 @@ public final class PlayData {
                       Map.of("role", "assistant", "content", speech.text())))));
     }
     return Files.write(directory.resolve("chat.jsonl"), lines);
+  }
+
+  /** Writes images of stripes, in a folder for each of two directions. */
+  public static Path images(Path directory) throws IOException {
+    Path all = directory.resolve("images");
+    Random random = new Random(0);
+    for (int index = 0; index < IMAGES; index++) {
+      boolean upright = index % 2 == 0;
+      int[] colours = random.ints(2).toArray();
+      int stripe = random.nextInt(4, 40);
+      BufferedImage image = new BufferedImage(IMAGE_EDGE, IMAGE_EDGE, BufferedImage.TYPE_INT_RGB);
+      for (int y = 0; y < IMAGE_EDGE; y++) {
+        for (int x = 0; x < IMAGE_EDGE; x++) {
+          image.setRGB(x, y, colours[(upright ? x : y) / stripe % 2]);
+        }
+      }
+      Path folder = Files.createDirectories(all.resolve(upright ? "upright" : "level"));
+      ImageIO.write(image, "png", folder.resolve(index + ".png").toFile());
+    }
+    return all;
   }
 
   /** Writes the longer speeches as one text. */

@@ -3,6 +3,8 @@ package io.tributary.lab.finetune;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.cli.Distribution;
 import io.tributary.cli.progress.LiveLine;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.Json;
@@ -14,10 +16,11 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
-import java.util.stream.DoubleStream;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +30,8 @@ public final class StepComparison {
   private final double operations;
   private final Path directory;
   private final Path file;
+  private final Path start;
+  private final long tokens;
 
   /** One side's figures. The loss is that of the validation set after the last turn. */
   public record Side(
@@ -41,11 +46,15 @@ public final class StepComparison {
   /**
    * Both sides.
    *
+   * @param peer the faster of the eager and the compiled peer, with the eager one's memory, which
+   *     holds no compiler
+   * @param compilation what became of {@code torch.compile}
    * @param timeRatio ours ÷ the peer's, over all timed turns
    * @param shareOfLimit our useful operations a second ÷ those of the faster side's best matrix
    *     product
    */
-  public record Result(Side ours, Side peer, double timeRatio, double shareOfLimit) {}
+  public record Result(
+      Side ours, Side peer, double timeRatio, double shareOfLimit, String compilation) {}
 
   /** Fetches the model, and writes the plan into a directory. */
   public StepComparison(Workload workload, Material material, int turns, Path directory)
@@ -53,35 +62,77 @@ public final class StepComparison {
     JobSpec job = material.job(workload, 1, 1);
     this.plan = Plan.of(workload, material, job, turns);
     this.operations = plan.operations((TransformerConfig) job.modelConfig());
+    this.tokens = plan.usefulTokens((TransformerConfig) job.modelConfig());
+    this.start = directory.resolve(workload + "-start");
+    FirstWeights.export(job, start);
     this.directory = directory;
     this.file =
         Files.write(directory.resolve(workload + ".json"), Json.MAPPER.writeValueAsBytes(plan));
   }
 
-  /** Measures both. */
-  public Result beside(String python, int threads, Precision precision) throws IOException {
-    List<String> words =
-        PyTorchPeer.command(python, "peft_turns.py", Stream.of(file, threads, precision));
-    try (MeasuredProcess ours = ours(threads, precision);
-        MeasuredProcess peer =
-            new MeasuredProcess("the peer", PyTorchPeer.builder(words, threads), directory)) {
-      List<Side> sides = byTurns(List.of(ours, peer));
-      Side we = sides.get(0);
-      Side they = sides.get(1);
-      double gflops = operations / (double) plan.usefulTokens() * we.tokensPerSecond() / 1e9;
-      return new Result(
-          we,
-          they,
-          they.tokensPerSecond() / we.tokensPerSecond(),
-          gflops / Math.max(we.bestGflops(), they.bestGflops()));
+  /**
+   * Measures us in several precisions beside one run of the peer.
+   *
+   * @param compiles whether a second peer tries {@code torch.compile}
+   */
+  public Map<Precision, Result> beside(
+      String python, int threads, List<Precision> precisions, Precision ofPeer, boolean compiles)
+      throws IOException {
+    List<Runner> all = new ArrayList<>();
+    try {
+      for (Precision precision : precisions) {
+        all.add(new Runner(ours(threads, precision), /* mayFail= */ false));
+      }
+      all.add(new Runner(peer(python, threads, ofPeer, "eager"), /* mayFail= */ false));
+      if (compiles) {
+        all.add(new Runner(peer(python, threads, ofPeer, "compiled"), /* mayFail= */ true));
+      }
+      byTurns(all);
+      Side peer = all.get(precisions.size()).end();
+      Runner last = all.get(all.size() - 1);
+      String compilation = Objects.requireNonNullElse(last.failure, "not tried");
+      if (compiles && last.failure == null) {
+        Side compiled = last.end();
+        double ratio = peer.tokensPerSecond() / compiled.tokensPerSecond();
+        compilation = String.format(Locale.ROOT, "%.2f of the eager peer's time", ratio);
+        peer = ratio < 1 ? Kinds.with(compiled, "peak-bytes", peer.peakBytes()) : peer;
+      }
+      Map<Precision, Result> results = new LinkedHashMap<>();
+      for (int i = 0; i < precisions.size(); i++) {
+        results.put(precisions.get(i), result(all.get(i).end(), peer, compilation));
+      }
+      return results;
+    } finally {
+      all.forEach(runner -> runner.process.close());
     }
+  }
+
+  private Result result(Side ours, Side peer, String compilation) {
+    double gflops = operations / (double) tokens * ours.tokensPerSecond() / 1e9;
+    return new Result(
+        ours,
+        peer,
+        peer.tokensPerSecond() / ours.tokensPerSecond(),
+        gflops / Math.max(ours.bestGflops(), peer.bestGflops()),
+        compilation);
   }
 
   /** Measures only us. */
   public Side alone(int threads, Precision precision) throws IOException {
     try (MeasuredProcess ours = ours(threads, precision)) {
-      return byTurns(List.of(ours)).get(0);
+      Runner only = new Runner(ours, /* mayFail= */ false);
+      byTurns(List.of(only));
+      return only.end();
     }
+  }
+
+  private MeasuredProcess peer(String python, int threads, Precision precision, String mode)
+      throws IOException {
+    List<String> words =
+        PyTorchPeer.command(
+            python, "peft_turns.py", Stream.of(file, start, threads, precision, mode));
+    return new MeasuredProcess(
+        "the " + mode + " peer", PyTorchPeer.builder(words, threads), directory);
   }
 
   /** Started by the launcher, with a site's collector and heap. */
@@ -115,34 +166,59 @@ public final class StepComparison {
     return new MeasuredProcess("Tributary", builder, directory);
   }
 
-  private List<Side> byTurns(List<MeasuredProcess> processes) throws IOException {
+  private void byTurns(List<Runner> runners) throws IOException {
     int turns = plan.turns().size();
-    double[][] seconds = new double[processes.size()][turns];
-    double[] processor = new double[processes.size()];
     for (int turn = 0; turn < turns; turn++) {
       LiveLine.show("%s: turn %s of %s".formatted(plan.workload(), turn + 1, turns));
-      for (int side = 0; side < seconds.length; side++) {
-        MeasuredProcess process = processes.get(side);
-        double before = process.processorSeconds();
-        seconds[side][turn] = process.ask().get("seconds").asDouble();
-        processor[side] += turn < Plan.WARMING_TURNS ? 0 : process.processorSeconds() - before;
+      for (Runner runner : runners) {
+        runner.take(turn);
       }
     }
-    List<Side> sides = new ArrayList<>();
-    for (int side = 0; side < seconds.length; side++) {
-      long peak = processes.get(side).peakBytes();
-      JsonNode end = processes.get(side).ask();
-      double[] timed = Arrays.copyOfRange(seconds[side], Plan.WARMING_TURNS, turns);
-      sides.add(
-          new Side(
-              end.get("name").asText(),
-              DoubleStream.of(timed).boxed().toList(),
-              processor[side],
-              (double) plan.usefulTokens() / DoubleStream.of(timed).sum(),
-              peak,
-              end.hasNonNull("loss") ? end.get("loss").asDouble() : null,
-              end.get("gflops").asDouble()));
+  }
+
+  /** One process, and the times of its turns. */
+  private final class Runner {
+    private final MeasuredProcess process;
+    private final boolean mayFail;
+    private final List<Double> seconds = new ArrayList<>();
+    private double processorSeconds;
+    private @Nullable String failure;
+
+    Runner(MeasuredProcess process, boolean mayFail) {
+      this.process = process;
+      this.mayFail = mayFail;
     }
-    return sides;
+
+    void take(int turn) throws IOException {
+      if (failure != null) {
+        return;
+      }
+      try {
+        double before = process.processorSeconds();
+        double taken = process.ask().get("seconds").asDouble();
+        if (turn >= Plan.WARMING_TURNS) {
+          seconds.add(taken);
+          processorSeconds += process.processorSeconds() - before;
+        }
+      } catch (UserErrorException e) {
+        if (!mayFail) {
+          throw e;
+        }
+        failure = e.getMessage();
+      }
+    }
+
+    Side end() throws IOException {
+      long peak = process.peakBytes();
+      JsonNode end = process.ask();
+      return new Side(
+          end.get("name").asText(),
+          seconds,
+          processorSeconds,
+          (double) tokens / seconds.stream().mapToDouble(each -> each).sum(),
+          peak,
+          end.hasNonNull("loss") ? end.get("loss").asDouble() : null,
+          end.get("gflops").asDouble());
+    }
   }
 }

@@ -15,6 +15,8 @@ public enum Workload {
   FULL(16, 5),
   /** LoRA with DP-SGD on those texts. */
   DP_SGD(64, 2),
+  /** LoRA on images, which each step decodes. */
+  IMAGES(4, 2),
   /** A greedy answer to one question. */
   GENERATE(1, 1);
 
@@ -26,7 +28,7 @@ public enum Workload {
     this.steps = steps;
   }
 
-  /** Whether it reads labelled texts, and not conversations or plain text. */
+  /** Whether it reads labelled texts or images, and not conversations or plain text. */
   public boolean classifies() {
     return this != CHAT && this != PLAIN && this != GENERATE;
   }
