@@ -159,7 +159,8 @@ public final class ClientCore {
             this::execute,
             this::reached,
             consent,
-            new JobMeter(datasets, home, ports.clock()));
+            new JobMeter(datasets, home, ports.clock()),
+            SiteTrainers.precisionKeeper(trainer, home));
     // Sites that share a seed would come back together; their names and clocks set them apart.
     this.backoff =
         new ReconnectBackoff(

@@ -9,9 +9,12 @@ import io.tributary.client.data.SiteStatistics;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableColumns;
 import io.tributary.client.internal.datasets.DatasetOpening;
+import io.tributary.client.internal.home.RunPrecisions;
+import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.privacy.BudgetOverlap;
 import io.tributary.client.internal.terms.DatasetNames;
 import io.tributary.client.internal.terms.SiteDatasets;
+import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.internal.terms.TrainingChoices;
 import io.tributary.client.process.EngineRules;
 import io.tributary.client.process.PretrainedEngines;
@@ -71,6 +74,8 @@ public final class SiteTrainers implements LocalTrainer {
   private final Map<String, DatasetOpening<OfDataset>> datasets = new TreeMap<>();
   private PretrainedEngines pretrained;
   private TorchTrainer torch; // without data; null unless the site computes with PyTorch
+  private Precision statedPrecision;
+  private TrainingEngine engine;
   private TrainingEngine ownEngine; // null if other sites share it
   private BudgetOverlap overlap; // null without a site's file
 
@@ -136,6 +141,8 @@ public final class SiteTrainers implements LocalTrainer {
 
   private static LocalTrainer open(SiteConfig config, TrainingEngine engine, boolean ownsEngine) {
     SiteTrainers all = new SiteTrainers();
+    all.statedPrecision = config.training().precisionOrAuto();
+    all.engine = engine;
     all.ownEngine = ownsEngine ? engine : null;
     try {
       all.openDatasets(config, engine);
@@ -396,6 +403,21 @@ public final class SiteTrainers implements LocalTrainer {
     return trainer instanceof SiteTrainers own && own.pretrained != null
         ? own.pretrained.need(model)
         : JobOutline.of(model).toTrain();
+  }
+
+  /** Returns what sets the engine to the precision of a task's run, on the thread that trains. */
+  static Consumer<TaskOrder> precisionKeeper(LocalTrainer trainer, Path homeOrNull) {
+    if (homeOrNull == null || !(trainer instanceof SiteTrainers own) || own.pretrained == null) {
+      return order -> {};
+    }
+    RunPrecisions precisions = RunPrecisions.open(SiteHome.at(homeOrNull), own.statedPrecision);
+    return order -> {
+      if (order.terms().job().model().base() != null) {
+        Precision kept = precisions.of(order.id().runId());
+        own.engine.computeWith(
+            (model, size, trains) -> own.pretrained.open(model, size, trains, kept), kept);
+      }
+    };
   }
 
   private OfDataset datasetOf(JobSpec job) {

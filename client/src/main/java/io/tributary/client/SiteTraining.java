@@ -14,7 +14,7 @@ import io.tributary.training.engine.Precision;
  * @param steps optimizer steps a round, at least 1; default: as many as the job says
  * @param threads of the maths library; default: all cores. Fixed when the home is made, because
  *     another number gives other bits ({@code SiteHome})
- * @param precision of the products in fine-tuning: auto (the default), float32 or bfloat16
+ * @param precision of the products in fine-tuning: auto (the default), float32, bfloat16 or int8
  * @param backend that computes a model with a base in the DL4J engine: cpu or nd4j. Default: that
  *     of {@code TRIBUTARY_BACKEND}; else nd4j in a CUDA build, and cpu in any other
  */

@@ -1,10 +1,10 @@
 package io.tributary.lab;
 
-import io.tributary.common.usage.Require;
 import io.tributary.cli.Usage;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.store.ScratchDirectory;
+import io.tributary.common.usage.Require;
 import io.tributary.lab.bench.PyTorchPeer;
 import io.tributary.lab.finetune.JobComparison;
 import io.tributary.lab.finetune.Material;

@@ -52,6 +52,7 @@ public final class TrainingEngine implements AutoCloseable {
   private final int threads;
   private final int encodingThreads;
   private LanguageModelEngine.Factory engines;
+  private Precision precision;
   ParameterUpdate.Moments moments = ParameterUpdate.Moments.USUAL; // tests take others
 
   // Of the model in use.
@@ -86,12 +87,22 @@ public final class TrainingEngine implements AutoCloseable {
   public TrainingEngine(int threads, int encodingThreads, Precision precision) {
     this.threads = threads;
     this.encodingThreads = encodingThreads;
+    this.precision = precision;
     this.engines = (model, size, trains) -> ModelEngines.open(model, size, trains, precision);
   }
 
   /** Names what opens the engines, before the first task: a site chooses by its own file. */
   public void computeWith(LanguageModelEngine.Factory chosen) {
     engines = chosen;
+  }
+
+  /** The same between two tasks. Open engines are freed if they have another precision. */
+  public void computeWith(LanguageModelEngine.Factory chosen, Precision ofChosen) {
+    if (ofChosen != precision) {
+      close();
+      precision = ofChosen;
+    }
+    computeWith(chosen);
   }
 
   /** Takes up a job's model for the tasks to come, with the classes that its weights name. */

@@ -249,7 +249,7 @@ public final class SimulateCommand extends Verb {
       names = "--precision",
       description =
           "The precision of matmuls in fine-tuning, like training.precision in a real site's file: float32,"
-              + " bfloat16, or auto (the default), which is bfloat16 where the processor has it.")
+              + " bfloat16, int8, or auto (the default), which chooses by processor and model.")
   private String precision = "auto";
 
   @Option(

@@ -180,6 +180,12 @@ public final class PretrainedEngines implements LanguageModelEngine.Factory, Aut
 
   @Override
   public LanguageModelEngine open(TextModelConfig model, int batchSize, boolean forTraining) {
+    return open(model, batchSize, forTraining, precision);
+  }
+
+  /** The same in the precision of a job that began before the site's file changed. */
+  public LanguageModelEngine open(
+      TextModelConfig model, int batchSize, boolean forTraining, Precision precision) {
     if (needsPyTorch(model) || (model.base() != null && prefersPyTorch)) {
       try {
         return new TorchEngine(runtime, (TransformerConfig) model, forTraining);

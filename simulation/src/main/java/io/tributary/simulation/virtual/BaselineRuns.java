@@ -102,7 +102,10 @@ public final class BaselineRuns {
     progress.at("preparing the comparison", 0, 0);
     try (WorkerPool workers =
         new WorkerPool(
-            options.workers(), options.threadsPerWorker(), options.products(), Long.MAX_VALUE)) {
+            options.workers(),
+            options.threadsPerWorker(),
+            OutDirectory.precision(options),
+            Long.MAX_VALUE)) {
       return new BaselineRuns(options, workers, progress).compare(model, test);
     }
   }

@@ -92,7 +92,7 @@ public final class ClusterNode implements Cluster.Node {
             options.partition().toString(),
             options.sites(),
             options.threadsPerWorker(),
-            options.products(),
+            OutDirectory.precision(options),
             files.stream().map(SourceText::name).toList(),
             data);
     files.add(0, new SourceText("", Json.MAPPER.writeValueAsBytes(head)));

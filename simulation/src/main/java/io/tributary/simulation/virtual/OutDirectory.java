@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -42,6 +43,7 @@ final class OutDirectory {
   private static final int FORMAT = 2;
 
   private static final String TEXTS = "texts";
+  private static final String PRECISION = "--precision";
   private static final String THREADS = "--threads";
 
   /** The same in directories of older versions. */
@@ -96,13 +98,39 @@ final class OutDirectory {
     if (Files.exists(out.resolve(IDENTITY))) {
       return read(out.resolve(IDENTITY)).path("format").asInt() == FIRST_FORMAT;
     }
+    return anyOfStudy(out, OutDirectory::dealtEachNumberAsAClass);
+  }
+
+  /**
+   * Returns what a simulation computes in. If it or its study began before int8 existed, {@code
+   * auto} keeps the meaning that it had then.
+   */
+  static Precision precision(SimulationOptions options) throws IOException {
+    Precision stated = Precision.of(PRECISION, options.precision()).pinned();
+    if (stated != Precision.AUTO) {
+      return stated;
+    }
+    Path file = options.out().resolve(IDENTITY);
+    boolean withoutInt8 =
+        options.job().model().base() == null
+            || (Files.exists(file)
+                ? beganBeforeInt8(read(file))
+                : anyOfStudy(options.out(), OutDirectory::beganBeforeInt8));
+    return withoutInt8 ? Precision.AUTO_WITHOUT_INT8 : stated;
+  }
+
+  private static boolean beganBeforeInt8(JsonNode run) {
+    return run.at("/job/model").hasNonNull("base") && !run.has(PRECISION);
+  }
+
+  private static boolean anyOfStudy(Path out, Predicate<JsonNode> test) throws IOException {
     File[] study =
         out.toString().endsWith(".out")
             ? out.toAbsolutePath().getParent().toFile().listFiles()
             : null;
     for (File other : study == null ? new File[0] : study) {
       Path file = other.toPath().resolve(IDENTITY);
-      if (Files.exists(file) && dealtEachNumberAsAClass(read(file))) {
+      if (Files.exists(file) && test.test(read(file))) {
         return true;
       }
     }
@@ -139,8 +167,8 @@ final class OutDirectory {
         identity.put("--weight", options.liars().weight());
       }
     }
-    if (options.products() != Precision.AUTO) {
-      identity.put("--precision", options.precision());
+    if (precision(options) != Precision.AUTO_WITHOUT_INT8) {
+      identity.put(PRECISION, options.precision());
     }
     if (options.job().model().base() != null && BackendKind.ofProcess() != BackendKind.ofBuild()) {
       identity.put("TRIBUTARY_BACKEND", BackendKind.ofProcess().toString());

@@ -224,7 +224,7 @@ public final class Simulation {
         new WorkerPool(
             cluster.isPresent() ? 0 : options.workers(),
             options.threadsPerWorker(),
-            options.products(),
+            OutDirectory.precision(options),
             held)) {
       VirtualFleet[] fleet =
           new VirtualFleet[1]; // it needs the coordinator, which needs the ledger

@@ -110,8 +110,4 @@ public record SimulationOptions(
   String testDigest() throws IOException {
     return test != null ? test.digest() : functions == null ? null : functions.test();
   }
-
-  Precision products() {
-    return Precision.of("--precision", precision);
-  }
 }

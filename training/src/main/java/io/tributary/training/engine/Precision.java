@@ -36,6 +36,11 @@ public enum Precision {
                     key + " is " + word + " but must be auto, float32, bfloat16 or int8"));
   }
 
+  /** What a job that begins now keeps to its end, even if {@code auto} changes its meaning. */
+  public Precision pinned() {
+    return this == AUTO ? AUTO_WITHOUT_INT8 : this;
+  }
+
   @Override
   public String toString() {
     return name().toLowerCase(Locale.ROOT);

@@ -38,6 +38,7 @@ import java.util.random.RandomGenerator;
  *   receipts/RUN/ROUND.receipt  what the coordinator has signed: see {@code ReceiptStore}
  *   log/RUN.tlog                the transparency log of each run: see {@code SiteLog}
  *   state/RUN/                  what a job keeps from round to round: see {@link LocalState}
+ *   precision                   what each fine-tuning job computes in: see {@link RunPrecisions}
  *   results/RUN/                answers for repeated tasks: see {@code StoredResults}
  *   finished/RUN/               the model of a completed job: see {@code FinishedModels}
  *   trainers/PROGRAM/           parameters on their way to a trainer's process and back
@@ -140,6 +141,10 @@ public record SiteHome(Path models, Path outbox, Path receipts, Path log) {
   /** Where a job's {@code scale: site} is kept. */
   public Path scaling(String run) {
     return models.resolveSibling("scaling").resolve(run + ".json");
+  }
+
+  Path precisions() {
+    return models.resolveSibling("precision");
   }
 
   private void prepare(Path home) throws IOException {

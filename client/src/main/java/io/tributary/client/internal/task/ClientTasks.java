@@ -69,6 +69,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -118,6 +119,7 @@ public final class ClientTasks {
   private final TaskAdmission admission;
   private final SiteConsent consent;
   private final JobMeter meter;
+  private final Consumer<TaskOrder> beforeWork;
   private final ClientTraining training;
   public final Optional<SiteMasks> masks;
   private final ClientStorage storage;
@@ -164,7 +166,9 @@ public final class ClientTasks {
       Executor agentThread,
       CrashPoint crash,
       SiteConsent consent,
-      JobMeter meter) {
+      JobMeter meter,
+      Consumer<TaskOrder> beforeWork) {
+    this.beforeWork = beforeWork;
     this.meter = meter;
     this.consent = consent;
     this.setup = setup;
@@ -793,6 +797,7 @@ public final class ClientTasks {
     crash.reached(CrashMoment.MODEL_RECEIVED);
     TaskExecutor.Work<State> work =
         control -> {
+          beforeWork.accept(order);
           try {
             return switch (order.id().kind()) {
               case TRAIN -> new State.UpdateReady(training.train(order, model, control));
