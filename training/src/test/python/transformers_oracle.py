@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+import runpy
 import sys
 from collections import defaultdict
 from pathlib import Path
@@ -110,8 +111,9 @@ class Case:
         assert "1 round, 1 site" in card.text and "north" not in card.content
         (code,) = re.findall(r"(?s)```python\n(.*?)```", card.text)
         if (self.directory / "merged/model.safetensors").stat().st_size < MAX_RELOADED_BYTES:
-            made: dict[str, Any] = {}
-            exec(code.replace(f'path = "{export.name}"', f"path = {str(export)!r}"), made)
+            script = self.directory / "load.py"
+            script.write_text(code.replace(f'path = "{export.name}"', f"path = {str(export)!r}"), encoding="utf-8")
+            made = runpy.run_path(str(script))
             self.require_logits(made["model"], f"the card of {export.name}")
 
     def check_merged(self) -> None:
