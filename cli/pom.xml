@@ -12,7 +12,7 @@
 
   <properties>
     <!-- ViT-base needs more than a heap's worth of native memory on the back end nd4j. -->
-    <tests.jvm>-XX:+UseSerialGC -Dorg.bytedeco.javacpp.maxbytes=3g ${tests.jit}</tests.jvm>
+    <tests.jvm>-XX:+UseSerialGC -Dorg.bytedeco.javacpp.maxbytes=3g ${tests.jit.loops}</tests.jvm>
     <!-- No library. -->
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
