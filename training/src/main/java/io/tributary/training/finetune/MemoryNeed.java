@@ -205,7 +205,7 @@ public record MemoryNeed(
     return new MemoryNeed(
         work,
         TuningRules.quantizesBase(model) ? quantizedBytes(model, base) : base.bytes(),
-        (2 * trained + activations + 2 * logits) * Float.BYTES,
+        (2 * trained + activations + 4 * logits) * Float.BYTES,
         heapCopies * trained * Float.BYTES,
         engine,
         Long.MAX_VALUE);
