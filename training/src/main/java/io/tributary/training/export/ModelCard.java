@@ -8,13 +8,14 @@ import io.tributary.common.history.ModelHistory;
 import io.tributary.common.history.ModelPrivacy;
 import io.tributary.common.history.Origin;
 import io.tributary.common.history.TrainingJob;
+import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
 import io.tributary.common.model.VisionRules;
 import io.tributary.common.store.Json;
-import io.tributary.training.peft.AdapterMerge;
+import io.tributary.training.pretrained.internal.formats.SourceFiles;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.util.ArrayList;
@@ -268,7 +269,7 @@ record ModelCard(
 
   /** Loaded by its name, an adapter below this one would be replaced and not added to. */
   private boolean needsWholeBase() {
-    return AdapterMerge.made(model.base());
+    return SourceFiles.packedIn(BaseFiles.locate(model.base())).has(SourceFiles.MERGED_ADAPTER);
   }
 
   private String baseNote() {

@@ -34,16 +34,13 @@ public final class AdapterMerge {
   /** In our own exports: the configuration of the adapted model, with the names of its classes. */
   static final String OWN_CONFIG = "base_config.json";
 
-  /** The name stays in a base model's file, and tells there that an adapter was merged. */
-  private static final String WEIGHTS = "merged-adapter.safetensors";
-
   private static final Logger LOG = LoggerFactory.getLogger(AdapterMerge.class);
 
   private AdapterMerge() {}
 
   /** Whether a base model was made here. */
   public static boolean made(BaseModel base) {
-    return SourceFiles.packedIn(BaseFiles.locate(base)).has(WEIGHTS);
+    return SourceFiles.packedIn(BaseFiles.locate(base)).has(SourceFiles.MERGED_ADAPTER);
   }
 
   /**
@@ -88,7 +85,8 @@ public final class AdapterMerge {
         describeHead(adapter, tensors, classes, config, base.readsImages());
       }
       try (OutputStream file =
-          new BufferedOutputStream(Files.newOutputStream(out.resolve(WEIGHTS)), 1 << 18)) {
+          new BufferedOutputStream(
+              Files.newOutputStream(out.resolve(SourceFiles.MERGED_ADAPTER)), 1 << 18)) {
         LazyTensor.write(tensors, file);
       }
       writeIndex(tensors.keySet(), out);
@@ -104,7 +102,9 @@ public final class AdapterMerge {
   public static void markAsMade(Path directory) throws IOException {
     try (TensorFile file =
         SafetensorsFile.open(
-            Files.move(directory.resolve("model.safetensors"), directory.resolve(WEIGHTS)))) {
+            Files.move(
+                directory.resolve("model.safetensors"),
+                directory.resolve(SourceFiles.MERGED_ADAPTER)))) {
       writeIndex(file.tensors().keySet(), directory);
     }
   }
@@ -112,7 +112,7 @@ public final class AdapterMerge {
   private static void writeIndex(Set<String> tensors, Path directory) throws IOException {
     ObjectNode index = Json.MAPPER.createObjectNode();
     ObjectNode places = index.putObject("weight_map");
-    tensors.stream().sorted().forEach(name -> places.put(name, WEIGHTS));
+    tensors.stream().sorted().forEach(name -> places.put(name, SourceFiles.MERGED_ADAPTER));
     Files.writeString(directory.resolve("model.safetensors.index.json"), index.toString());
   }
 

@@ -55,6 +55,10 @@ public final class SourceFiles {
   public static final String TOKENIZER_CONFIG = "tokenizer_config.json";
 
   public static final String PROCESSOR = "preprocessor_config.json";
+
+  /** The name stays in a base model's file, and tells there that an adapter was merged. */
+  public static final String MERGED_ADAPTER = "merged-adapter.safetensors";
+
   private static final String WEIGHTS = "model.safetensors";
   private static final String INDEX = WEIGHTS + ".index.json";
   private static final List<String> SMALL =
