@@ -73,7 +73,10 @@ public record DpSgd(
         && interruption.successor().equals(run)
         && later.delta <= delta
         && later.plannedRounds <= plannedRounds - interruption.releasedRounds()
-        && later.epsilon <= epsilonLeftAfter(interruption.releasedRounds());
+        && later.epsilon
+            <= (interruption.releasedRounds() == 0
+                ? epsilon
+                : epsilonLeftAfter(interruption.releasedRounds()));
   }
 
   static String text(double epsilon, double delta) {

@@ -66,7 +66,7 @@ public final class Successors {
     StoredHistories stored = new StoredHistories(home);
     shownRounds.forEach(
         (run, round) -> {
-          if (stored.releasedRounds(run).filter(counted -> counted < round).isPresent()) {
+          if (stored.releasedRounds(run).filter(counted -> counted <= round).isPresent()) {
             stored.keepReleasedRounds(run, round + 1);
             LOG.warn(
                 "job={} had reached round {}, more than its restore allowed for: `tributary job show` states its successor's larger epsilon",
@@ -169,10 +169,10 @@ public final class Successors {
         !Objects.equals(
             successor.spec().model().initialWeights(), before.spec().model().initialWeights());
     ModelHistory start =
-        continues || hasSpentEpsilon(before)
+        continues || before.spec().protectsRecords()
             ? histories.at(before, ledger.head(before.runId()).map(ModelRow::digest).orElse(null))
             : histories.startOf(before);
-    if (hasSpentEpsilon(before)) {
+    if (before.spec().protectsRecords()) { // even with no round so far: a site may show some later
       var interruption = new DpSgd.Interruption(releasedRounds(before), successor.runId());
       stored.keepReleasedRounds(before.runId(), interruption.releasedRounds());
       start =
