@@ -126,6 +126,7 @@ class TrainedModelsTest extends ExampleFederation {
     TransformerConfig tiny = new TransformerConfig(256, 16, 1, 2, 32, 24);
     ModelExport.plan("tiny", tiny, ModelExport.Format.SAFETENSORS, WeightType.F32, directory)
         .write(InitialWeights.create(tiny.layout(), 1), directory.resolve("tiny"));
+    Files.delete(directory.resolve("tiny/tributary_history.json")); // as a model from outside
     tune("first", "tiny");
     complete("first", "job submit --job ~job.yaml");
     run(

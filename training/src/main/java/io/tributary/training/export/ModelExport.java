@@ -6,6 +6,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.history.Histories;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.history.ModelHistory;
+import io.tributary.common.history.Origin;
 import io.tributary.common.model.LoraMerge;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDescription;
@@ -23,7 +24,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Takes a model out of this program: into files that Hugging Face's libraries, llama.cpp or DL4J
@@ -55,22 +55,31 @@ public final class ModelExport {
 
   private final ModelConfig config;
   private final Plan plan;
-  private final @Nullable Provenance provenance;
+  private final Provenance provenance;
 
   private record Provenance(String name, ModelHistory history) {}
 
-  private ModelExport(ModelConfig config, Plan plan) {
-    this(config, plan, null);
+  private ModelExport(String name, ModelConfig config, Plan plan) {
+    this(
+        config,
+        plan,
+        new Provenance(
+            name,
+            ModelHistory.of(
+                config.base() == null
+                    ? Origin.UNKNOWN
+                    : new Origin(
+                        Origin.Kind.UNKNOWN, config.base().name(), config.base().revision()))));
   }
 
-  private ModelExport(ModelConfig config, Plan plan, @Nullable Provenance provenance) {
+  private ModelExport(ModelConfig config, Plan plan, Provenance provenance) {
     this.provenance = provenance;
     this.config = config;
     this.plan = plan;
   }
 
   /**
-   * Plans an export.
+   * Plans an export. Without {@link #withHistoryOf}, it says that its history is unknown.
    *
    * @param name what the model is called inside the file
    * @param config what it is; adapters are added in
@@ -95,7 +104,7 @@ public final class ModelExport {
           "this is the result of an analysis: boosted trees are exported by --format xgboost, and `tributary model show --report` writes any result as CSV");
     }
     if (config.base() != null && format != Format.GGUF) {
-      return tuned((TransformerConfig) config, classes, format, type);
+      return tuned(name, (TransformerConfig) config, classes, format, type);
     }
     ModelConfig plain = adapted(config) ? LoraMerge.merged((TransformerConfig) config) : config;
     Plan plan =
@@ -109,7 +118,7 @@ public final class ModelExport {
           case ONNX -> new OnnxModel(plain, type);
           case DL4J -> Dl4jArchive.plan(plain, type);
         };
-    return new ModelExport(config, plan);
+    return new ModelExport(name, config, plan);
   }
 
   /** The same of a described model, whose classes keep their names. */
@@ -120,7 +129,7 @@ public final class ModelExport {
   }
 
   private static ModelExport tuned(
-      TransformerConfig config, List<String> classes, Format format, WeightType type) {
+      String name, TransformerConfig config, List<String> classes, Format format, WeightType type) {
     if (format != Format.SAFETENSORS && format != Format.PEFT) {
       throw UserErrorException.usage(
           "a model of model.from is not exported as "
@@ -128,11 +137,11 @@ public final class ModelExport {
               + ": take safetensors or peft, or gguf for Llama and Qwen");
     }
     return new ModelExport(
-        config, new TunedDirectory(config, classes, type, format == Format.PEFT));
+        name, config, new TunedDirectory(config, classes, type, format == Format.PEFT));
   }
 
   /**
-   * Returns the same export with a model's history in it, and for Hugging Face with a model card.
+   * Returns the same export with a model's history in it, and for Hugging Face in its model card.
    *
    * @param nameSites whether sites are named, and not only counted
    */
@@ -175,9 +184,7 @@ public final class ModelExport {
   public void write(float[] weights, Path out) throws IOException {
     float[] merged =
         adapted(config) ? LoraMerge.merge((TransformerConfig) config, weights) : weights;
-    if (provenance == null) {
-      plan.write(merged, Map.of(), out);
-    } else if (plan.directory()) {
+    if (plan.directory()) {
       NewTarget.directory(
           out,
           unfinished -> {

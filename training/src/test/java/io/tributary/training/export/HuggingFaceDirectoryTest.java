@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.history.Histories;
+import io.tributary.common.history.Origin;
 import io.tributary.common.model.LoraMerge;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
@@ -169,5 +171,14 @@ class HuggingFaceDirectoryTest {
 
   private static JsonNode json(Path directory, String name) throws IOException {
     return new ObjectMapper().readTree(directory.resolve(name).toFile());
+  }
+
+  @Test
+  void anExportThatWasGivenNoHistorySaysThatItIsUnknown() throws IOException {
+    Path out = export(Twins.BERT, WeightType.F32, weights(Twins.BERT));
+    assertThat(Histories.ofExport(out).orElseThrow().origin()).isEqualTo(Origin.UNKNOWN);
+    assertThat(out.resolve("README.md"))
+        .content()
+        .contains("earlier training is unknown", "privacy is unknown");
   }
 }
