@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import copy
 import importlib
 import importlib.metadata
 import inspect
@@ -107,7 +108,9 @@ def _save_weights(run: Any, weights: dict[str, Any], folder: Path) -> None:
     if run.model is None and description:  # one of Tributary's own models, for `tributary model export`
         (model := folder / "tributary-model").mkdir()
         (model / "model.json").write_bytes(description)
-        if history := getattr(run, "model_history", None):
+        if history := copy.deepcopy(getattr(run, "model_history", None)):
+            for job in history["jobs"]:  # a model is passed on, so it counts its sites and does not name them
+                job.get("sites", {}).pop("rounds", None)
             (model / "tributary_history.json").write_text(json.dumps(history))
         (model / f"{run.digest}.f32").write_bytes(run._fetch()[0])
 
