@@ -29,7 +29,6 @@ import math
 import mmap
 import operator
 import os
-import pickle
 import queue
 import random
 import re
@@ -46,9 +45,7 @@ import time
 import traceback
 import urllib.parse
 import warnings
-from collections.abc import Callable
 from pathlib import Path
-from typing import Any
 
 __all__ = ["simulate", "serve", "save", "Federation", "Run", "Task", "Error", "TrainerError", "ServerError", "Refused"]
 
@@ -173,30 +170,6 @@ def _seed_task(order, public):
             raise Refused(f"PyTorch {torch.__version__} cannot be seeded secretly: upgrade Tributary's package")
         twister[:] = words[3]
         torch.set_rng_state(state)
-
-
-def _generator_states() -> list[bytes]:
-    states = [random.getstate(), _numpy().random.get_state()]
-    if torch := sys.modules.get("torch"):
-        states.append(torch.get_rng_state().numpy())
-    return [pickle.dumps(state) for state in states]
-
-
-def _drawn_once(data: Callable[[dict[str, Any]], Any]) -> Callable[[dict[str, Any]], Any]:
-    """Keeps a job's data if `data` drew random numbers for it: noise that is new in each task would average out."""
-    drawn: dict[str, Any] = {}
-
-    def of_job(job: dict[str, Any]) -> Any:
-        key = json.dumps([job.get(part) for part in ("name", "seed", "model", "data")])
-        if key in drawn:
-            return drawn[key]
-        before = _generator_states()
-        examples = data(job)
-        if _generator_states()[: len(before)] != before:
-            drawn[key] = examples
-        return examples
-
-    return of_job
 
 
 def _with_state(order, state):
@@ -690,13 +663,11 @@ def serve(trainer, data=None):
         return trainer._serve(data)
     if data is None:
         raise Error("data is missing: give this site's (x, y), or a torch Dataset")
-    kept = _drawn_once(data)
-
-    def shares(job: dict[str, Any], site: Any) -> Any:
-        examples = (data if site else kept)(job) if callable(data) else data
-        return _split(examples, job, site and site.get("rows"))
-
-    _Pipes(*_standard_streams(), _Model(trainer, 0, [data]), shares).serve(Path(sys.argv[0]).stem)
+    _Pipes(
+        *_standard_streams(),
+        _Model(trainer, 0, [data]),
+        lambda job, site: _split(data(job) if callable(data) else data, job, site and site.get("rows")),
+    ).serve(Path(sys.argv[0]).stem)
 
 
 def _program(trainer):

@@ -20,7 +20,7 @@ from unittest import mock
 import numpy as np
 import tributary
 from numpy.testing import assert_allclose, assert_array_equal
-from tributary import _core
+from tributary import _core, _mlflow
 
 os.environ["MLFLOW_DISABLE_TELEMETRY"] = "true"
 
@@ -228,15 +228,32 @@ class Parts(Case):
         self.assertNotEqual(torch.randn(1).item(), first[2])
 
     def test_noise_on_the_data_is_drawn_once_in_a_job_and_other_data_is_read_again(self) -> None:
-        import torch
+        rows: Any = np.zeros(20)
+        streams = mock.patch.object(_core, "_standard_streams", return_value=(io.StringIO(), io.StringIO()))
+        with streams, mock.patch.object(_core._Pipes, "serve", autospec=True) as served:
+            tributary.serve(Counter, lambda job: rows + np.random.random(len(rows)))
+        pipes = served.call_args.args[0]
+        job = {"name": "a", "seed": 1, "data": {"held-out-share": 0.2}, "local": {"steps": 1}}
+        tensors = [{"name": name, "shape": shape or (1,)} for name, shape in pipes.model.shapes.items()]
 
-        for draw in (random.random, np.random.random, lambda: torch.randn(1).item()):
-            data = _core._drawn_once(mock.Mock(side_effect=lambda job, draw=draw: draw()))
-            first, other, again = (data({"name": name}) for name in "aba")
-            self.assertEqual(first, again)
-            self.assertNotEqual(first, other)
-        data = _core._drawn_once(mock.Mock(side_effect=[1, 2]))
-        self.assertEqual([data({"name": "a"}), data({"name": "a"})], [1, 2])
+        def planned(secret: str) -> Any:
+            pipes.plan({"job": job, "tensors": tensors, "secret": secret * 32})
+            return pipes.training
+
+        first = planned("ab")
+        self.assertFalse(set(planned("cd")) & set(first))
+        assert_array_equal(planned("ab"), first)
+        rows = rows[:10]
+        self.assertLess(len(planned("ab")), 10)
+
+    def test_a_logged_model_counts_its_sites_and_does_not_name_them(self) -> None:
+        jobs = [{"name": "a"}, {"name": "b", "sites": {"count": 1, "rounds": {"north": 2}}}]
+        run = mock.Mock(model=None, _description=b"{}", digest="0", model_history={"jobs": jobs}, _fetch=lambda: [b""])
+        with tempfile.TemporaryDirectory() as folder:
+            _mlflow._save_weights(run, {}, Path(folder))
+            logged = json.loads(Path(folder, "tributary-model", "tributary_history.json").read_text())
+        self.assertEqual(logged["jobs"], [{"name": "a"}, {"name": "b", "sites": {"count": 1}}])
+        self.assertIn("north", str(run.model_history))
 
     def test_a_state_parameter_with_a_default_keeps_it(self) -> None:
         class Released(Counter):

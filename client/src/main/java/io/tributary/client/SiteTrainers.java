@@ -308,6 +308,11 @@ public final class SiteTrainers implements LocalTrainer {
   }
 
   @Override
+  public LocalPlan planInRun(JobSpec job, String runSecret) {
+    return trainer(job).planInRun(job, runSecret);
+  }
+
+  @Override
   public LocalUpdate train(TrainingTask task, TaskControl control) {
     return trainer(task.job()).train(task, control);
   }

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 final class FreshNoiseTest extends AskedSite {
   private JobSpec job;
+  private String child = "noisy";
 
   private void startWith(String trainerKeys, String jobKeys) throws Exception {
     Path program = Files.writeString(directory.resolve("program"), "noise");
@@ -30,10 +31,11 @@ final class FreshNoiseTest extends AskedSite {
             "{name: a, rounds: 3, model: {external: {program: '%s', tensors: [{name: w, shape: [4]}]}}, local: {learning-rate: 0.1, batch-size: 2, steps: 5}, round: {cohort: 1}, %s}"
                 .formatted(ProgramFile.of(program).digest(), jobKeys));
     start(
-        "trainers: [{program: program, kind: process, command: ['%s', -Xmx32m, -cp, '%s', io.tributary.client.process.StrangeChild, noisy], %s}]"
+        "trainers: [{program: program, kind: process, command: ['%s', -Xmx32m, -cp, '%s', io.tributary.client.process.StrangeChild, %s], %s}]"
             .formatted(
                 Path.of(System.getProperty("java.home"), "bin", "java"),
                 Path.of(getClass().getProtectionDomain().getCodeSource().getLocation().toURI()),
+                child,
                 trainerKeys));
   }
 
@@ -78,7 +80,7 @@ final class FreshNoiseTest extends AskedSite {
     startWith("", "");
     assertThat(withdrawn(training(1, 1, 1))).isNotEqualTo(withdrawn(training(1, 2, 1)));
     Path results = directory.resolve("home/results/a.00000001");
-    assertThat(results.toFile().list()).containsOnly("2.update", "2.f32");
+    assertThat(results.toFile().list()).containsOnly("2.update", "2.f32", "secret");
     peer.give(training(1, 1, 2), job, model(job));
     assertThat(peer.expectRefused()).contains("never trains an earlier one");
     Files.write(results.resolve("2.f32"), new byte[16]);
@@ -107,5 +109,16 @@ final class FreshNoiseTest extends AskedSite {
     startWith("public-seed: true", "");
     assertThat(withdrawn(training(1, 1, 1))).isEqualTo(withdrawn(training(2, 1, 1)));
     assertThat(directory.resolve("home/results")).doesNotExist();
+  }
+
+  @Test
+  void aRunsDataIsDrawnAlikeInEveryRoundAndAfterARestartButNotInAnotherRun() throws Exception {
+    child = "noisy-data";
+    startWith("", "");
+    UploadOffer first = withdrawn(training(1, 1, 1));
+    assertThat(withdrawn(training(2, 1, 1))).isNotEqualTo(first);
+    assertThat(withdrawn(training(1, 2, 1))).isEqualTo(first);
+    startWith("", "");
+    assertThat(withdrawn(training(1, 3, 1))).isEqualTo(first);
   }
 }

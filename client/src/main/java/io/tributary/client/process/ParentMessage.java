@@ -47,7 +47,7 @@ record ParentMessage(String key, Object value) {
    * @param updateCount values of the update file: those of the trainable tensors
    * @param metrics names of the metrics that may leave the site
    * @param engine null unless the site sends the batches
-   * @param secret new for every message; null in a simulation, and where the site says so
+   * @param secret the same throughout a run; null in a simulation, and where the site says so
    */
   record Plan(
       JsonNode job,

@@ -17,12 +17,16 @@ import io.tributary.common.wire.SiteCheck;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.HashMap;
 import java.util.HexFormat;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -72,7 +76,9 @@ public final class ProcessTrainer implements LocalTrainer {
 
   // Of whoever holds the turn.
   private final Restarts restarts = new Restarts();
+  private final Map<String, String> runSecrets = new HashMap<>(); // of each job name's last task
   private JobSpec planned;
+  private @Nullable String plannedRunSecret; // null after a check, which belongs to no run
   private JobSpec startedFor; // null once the process has refused or done a task
   private long startedNanos;
   private LocalPlan plan;
@@ -160,6 +166,15 @@ public final class ProcessTrainer implements LocalTrainer {
   /** {@inheritDoc} May wait for a task that was just cancelled, and for the process to start. */
   @Override
   public LocalPlan plan(JobSpec job) {
+    return planInTurn(job, null);
+  }
+
+  @Override
+  public LocalPlan planInRun(JobSpec job, String runSecret) {
+    return planInTurn(job, runSecret);
+  }
+
+  private LocalPlan planInTurn(JobSpec job, @Nullable String runSecret) {
     try {
       if (!turn.tryLock(limits.cancelMillis() + LEAVE_MILLIS, TimeUnit.MILLISECONDS)) {
         throw new TaskRefusedException(BUSY, Outlook.PASSING.cause(null));
@@ -169,10 +184,13 @@ public final class ProcessTrainer implements LocalTrainer {
       throw new TaskRefusedException("this site is stopping", Outlook.PASSING.cause(e));
     }
     try {
+      if (runSecret != null) {
+        runSecrets.put(job.name(), runSecret);
+      }
       leaveIfStale(job);
       boolean starts = child == null;
       startedFor = null;
-      LocalPlan made = planned(job, Unhurried.CONTROL);
+      LocalPlan made = planned(job, runSecret, Unhurried.CONTROL);
       if (starts) {
         startedFor = job;
         startedNanos = nanoTime.getAsLong();
@@ -376,21 +394,29 @@ public final class ProcessTrainer implements LocalTrainer {
 
   /** Has the process plan the job, if it has not, and puts the parameters down. */
   private LocalPlan prepared(JobSpec job, float[] weights, TaskControl control) throws IOException {
-    if (child == null || !child.alive() || !job.equals(planned)) {
-      var unused = planned(job, control);
+    String runSecret = runSecrets.get(job.name());
+    if (child == null
+        || !child.alive()
+        || !job.equals(planned)
+        || !Objects.equals(runSecret, plannedRunSecret)) {
+      var unused = planned(job, runSecret, control);
     }
     parameters.write(weights);
     return plan;
   }
 
-  private LocalPlan planned(JobSpec job, TaskControl control) {
+  private LocalPlan planned(JobSpec job, @Nullable String runSecret, TaskControl control) {
     return guarded(
         () -> {
           running(control);
+          planned = null; // a process that refuses may have replaced its data all the same
           ChildMessage.Planned said =
               ask(
                   ParentMessage.plan(
-                      job, site, batches == null ? null : batches.plan(exchange), freshSecret()),
+                      job,
+                      site,
+                      batches == null ? null : batches.plan(exchange),
+                      runSecret == null ? freshSecret() : runSecret),
                   "planned",
                   ChildMessage::planned,
                   limits.startMillis(),
@@ -406,6 +432,7 @@ public final class ProcessTrainer implements LocalTrainer {
                     .formatted(job.algorithmUsed().name()));
           }
           planned = job;
+          plannedRunSecret = runSecret;
           plan =
               new LocalPlan(
                   said.examples(),

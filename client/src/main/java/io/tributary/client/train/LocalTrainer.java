@@ -33,6 +33,16 @@ public interface LocalTrainer extends AutoCloseable {
   LocalPlan plan(JobSpec job);
 
   /**
+   * Plans a task at a deployed site, for a trainer that {@link #drawsFreshNoise}.
+   *
+   * @param runSecret 64 hexadecimal digits that stay the same throughout one run. It is for what
+   *     must be drawn only once, such as the split of the data, and never for an update's noise.
+   */
+  default LocalPlan planInRun(JobSpec job, String runSecret) {
+    return plan(job);
+  }
+
+  /**
    * Says that a new run of this job is about to be checked or planned. A trainer that keeps rows in
    * memory must not let it use any that have left their source since. A task of another job may run
    * meanwhile.

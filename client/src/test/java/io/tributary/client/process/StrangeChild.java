@@ -28,6 +28,7 @@ final class StrangeChild {
   private final List<byte[]> hoard = new ArrayList<>();
   private Path update;
   private int updateCount;
+  private String lastPlan = "";
 
   private StrangeChild(String kind) {
     this.kind = kind;
@@ -56,6 +57,7 @@ final class StrangeChild {
           say("{\"planned\":{\"examples\":10,\"steps\":5,\"held-out\":3}}");
         }
       } else if (line.startsWith("{\"plan\"")) {
+        lastPlan = line;
         updateCount = Integer.parseInt(number(line, "update-count"));
         say(
             kind.equals("unwilling")
@@ -66,6 +68,8 @@ final class StrangeChild {
       } else if (line.startsWith("{\"train\"")) {
         if (kind.equals("noisy")) {
           trainWithNoise(noise(line));
+        } else if (kind.equals("noisy-data")) {
+          trainWithNoise(noise(lastPlan));
         } else {
           train();
         }

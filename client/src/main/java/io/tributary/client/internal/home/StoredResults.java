@@ -16,8 +16,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -37,6 +39,7 @@ import org.slf4j.LoggerFactory;
  *   ROUND.update      describes the newest training; written after its values
  *   ROUND.f32         its values
  *   ROUND.evaluation  the evaluation of that round's model
+ *   secret            from which the trainer prepares its data
  * </pre>
  */
 @NullMarked
@@ -47,6 +50,8 @@ public final class StoredResults {
   private static final String UPDATE = ".update";
   private static final String VALUES = ".f32";
   private static final String EVALUATION = ".evaluation";
+  private static final String SECRET = "secret";
+  private static final int SECRET_BYTES = 32;
 
   /** A coordinator may be gone without having ended its run. */
   private static final Duration ABANDONED_AFTER = Duration.ofDays(30);
@@ -60,6 +65,8 @@ public final class StoredResults {
       long examples) {}
 
   record Evaluation(int format, String inputs, double lossTotal, long examples) {}
+
+  record Secret(int format, String digits) {}
 
   private final Path directory;
 
@@ -151,6 +158,22 @@ public final class StoredResults {
     prepare();
     write(name, new Evaluation(FORMAT, inputs, evaluation.lossTotal(), evaluation.exampleCount()));
     return evaluation;
+  }
+
+  /**
+   * Returns the secret of all the run's plans, which is drawn when first needed. A new one for each
+   * plan would shuffle validation rows into training, and let noise on the data average out.
+   */
+  public String runSecret() throws IOException {
+    Secret secret = read(SECRET, Secret.class);
+    if (secret == null) {
+      byte[] drawn = new byte[SECRET_BYTES];
+      new SecureRandom().nextBytes(drawn);
+      secret = new Secret(FORMAT, HexFormat.of().formatHex(drawn));
+      prepare();
+      write(SECRET, secret);
+    }
+    return secret.digits();
   }
 
   /** Deletes all results, when their run is over. */

@@ -11,6 +11,7 @@ import io.tributary.client.internal.analysis.SiteAnalysis;
 import io.tributary.client.internal.consent.JobExaminer;
 import io.tributary.client.internal.consent.JobExaminer.Finding;
 import io.tributary.client.internal.consent.PolicyChecks;
+import io.tributary.client.internal.home.StoredResults;
 import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.internal.storage.ClientStorage;
 import io.tributary.client.internal.terms.PrivateTerms;
@@ -245,12 +246,26 @@ public final class TaskAdmission implements JobExaminer {
     }
     // An evaluation is the same for every choice.
     JobSpec here = trains ? TrainingChoices.chosen(setup.training(), job) : job;
-    LocalPlan plan = guarded(here, () -> trainer.plan(here));
+    LocalPlan plan = guarded(here, () -> plan(run, here));
     if (trains) {
       PolicyChecks.objectionToSteps(datasets.policyFor(job), plan.steps() * job.passes())
           .ifPresent(TaskAdmission::refuseFor);
     }
     return new UpdateTerms(here, plan, setup.limits());
+  }
+
+  private LocalPlan plan(String run, JobSpec job) {
+    Optional<StoredResults> results =
+        storage.results(run).filter(any -> trainer.drawsFreshNoise(job));
+    try {
+      return results.isEmpty()
+          ? trainer.plan(job)
+          : trainer.planInRun(job, results.get().runSecret());
+    } catch (IOException e) {
+      LOG.error("run={} cannot keep its secret: {}", run, e.toString());
+      throw new TaskRefusedException(
+          "this site cannot keep the run's secret: its log says why", Outlook.PASSING.cause(e));
+    }
   }
 
   /** Says whether this site would train a job, by the rules by which it takes a task. */
