@@ -128,16 +128,21 @@ public final class Histories {
     return Sha256.hex(sha256);
   }
 
-  /** Returns the history of a base model that was made on this machine from a trained model. */
+  /** Returns the history of a base model that was made on this machine. */
   public static Optional<HistoryFile> ofBase(BaseModel base) {
     return HistoryFile.read(cache().resolve(base.digest() + ".json"));
   }
 
   /** Keeps a base model's history for the process that submits the job, which may be another. */
   public static void keepForBase(BaseModel base, ModelHistory history) {
-    HistoryFile file = new HistoryFile(base.digest(), history);
-    boolean untrained = history.jobs().isEmpty() && history.origin().kind() != Origin.Kind.UNKNOWN;
-    if (untrained || ofBase(base).equals(Optional.of(file))) {
+    boolean named = !history.jobs().isEmpty() || history.origin().revision() != null;
+    HistoryFile file =
+        new HistoryFile(
+            base.digest(), named ? history : ModelHistory.of(Origin.of(base)).over(history));
+    if ((history.showsNoTraining() && base.revision() != null)
+        || ofBase(base)
+            .filter(known -> known.equals(file) || history.saysLessThan(known.history()))
+            .isPresent()) {
       return;
     }
     try {

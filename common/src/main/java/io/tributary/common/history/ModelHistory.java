@@ -34,7 +34,8 @@ public record ModelHistory(Origin origin, List<TrainingJob> jobs) {
 
   /** Returns all that a job's settings tell, for a coordinator that keeps no history. */
   public static ModelHistory statedBy(JobSpec job, int rounds) {
-    Origin origin = job.model().base() == null ? Origin.SCRATCH : Origin.of(job.model().base());
+    Origin origin =
+        job.model().base() == null ? Origin.SCRATCH : Origin.ofUnrecorded(job.model().base());
     ModelHistory start =
         of(job.model().initialWeights() == null ? origin : origin.atBest(Origin.Kind.UNKNOWN));
     return trains(job)
@@ -67,6 +68,16 @@ public record ModelHistory(Origin origin, List<TrainingJob> jobs) {
   public ModelHistory changedOutside() {
     return new ModelHistory(
         origin.atBest(jobs.isEmpty() ? Origin.Kind.OUTSIDE : Origin.Kind.CHANGED), jobs);
+  }
+
+  /** Whether nothing suggests that a job has trained these weights. */
+  public boolean showsNoTraining() {
+    return jobs.isEmpty() && origin.kind() != Origin.Kind.UNKNOWN;
+  }
+
+  /** A copy of the same weights that has lost its history must not erase what is known of them. */
+  public boolean saysLessThan(ModelHistory known) {
+    return showsNoTraining() ? !known.showsNoTraining() : jobs.isEmpty() && !known.jobs.isEmpty();
   }
 
   public ModelHistory withEachJob(UnaryOperator<TrainingJob> change) {

@@ -26,7 +26,7 @@ public record Origin(Kind kind, @Nullable String name, @Nullable String revision
     /** Weights that no job of Tributary's is known to have trained. */
     @JsonProperty("outside")
     OUTSIDE,
-    /** Jobs have trained it that the history does not list. */
+    /** Jobs may have trained it that the history does not list. */
     @JsonProperty("unknown")
     UNKNOWN,
     /** Another program has changed the weights after one of the jobs. */
@@ -40,6 +40,11 @@ public record Origin(Kind kind, @Nullable String name, @Nullable String revision
 
   public static Origin of(BaseModel base) {
     return new Origin(Kind.OUTSIDE, base.name(), base.revision());
+  }
+
+  /** Without a record, a local base may be a model that a job of an earlier release has trained. */
+  public static Origin ofUnrecorded(BaseModel base) {
+    return base.revision() == null ? of(base).atBest(Kind.UNKNOWN) : of(base);
   }
 
   /** Returns the same source, of the kind that promises less. */

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * histories/RUN.json      of the model that a job started from
- *          /DIGEST.json   of a base model that earlier jobs have trained
+ *          /DIGEST.json   of a base model as its submitter knew it
  *          /RUN.released  how many rounds of a private job count as spent after a restore
  * </pre>
  */
@@ -51,7 +51,13 @@ public final class StoredHistories {
       throw UserErrorException.usage(
           "weights must be the 64 hexadecimal digits of the base model's SHA-256");
     }
-    write(file.weights() + ".json", file.bytes());
+    String name = file.weights() + ".json";
+    if (HistoryFile.read(directory.resolve(name))
+        .map(HistoryFile::history)
+        .filter(file.history()::saysLessThan)
+        .isEmpty()) {
+      write(name, file.bytes());
+    }
   }
 
   /** Empty unless a restore of this home has stopped that private run. */

@@ -6,6 +6,7 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.history.Histories;
 import io.tributary.common.history.ModelHistory;
+import io.tributary.common.history.Origin;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.model.ModelDirectory;
@@ -158,7 +159,8 @@ public final class JobFiles {
   }
 
   private static BaseImport withHistory(BaseImport base, Optional<ModelHistory> history) {
-    history.ifPresent(known -> Histories.keepForBase(base.model().base(), known));
+    Histories.keepForBase(
+        base.model().base(), history.orElseGet(() -> ModelHistory.of(Origin.SUPPLIED)));
     return base;
   }
 

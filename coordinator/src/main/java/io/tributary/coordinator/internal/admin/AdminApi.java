@@ -71,7 +71,7 @@ import java.util.function.Function;
  * POST /v1/jobs/NAME/stop
  * POST /v1/bases             a job's model.base → how much of that file is here
  * POST /v1/bases/DIGEST/bytes/N   a piece of it, from byte N on
- * POST /v1/histories         the {@link HistoryFile} of a base model that jobs have trained
+ * POST /v1/histories         the {@link HistoryFile} of a base model
  * POST /v1/weights           a job as text → how much of its model.initial-weights is here
  * POST /v1/weights/DIGEST/bytes/N   a piece of them, in Base64
  * POST /v1/check             a job as text → each connected site's {@link SiteCheck}, by name

@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -74,11 +75,11 @@ public final class JobHistories {
   /** Writes down what a new job starts from, since those files may be deleted later. */
   public void keepStart(JobRow job) {
     Optional<BaseModel> base = Optional.ofNullable(job.spec().model().base());
-    if (base.flatMap(stored::ofBase).isEmpty()) {
+    if (base.flatMap(stored::ofBase).flatMap(ModelHistory::lastJob).isEmpty()) {
       base.flatMap(Histories::ofBase).ifPresent(stored::keepOfBase);
     }
     if (job.spec().model().initialWeights() != null || base.flatMap(stored::ofBase).isPresent()) {
-      stored.keepStart(job.runId(), traceStart(job));
+      stored.keepStart(job.runId(), traceStart(job, recorded -> true));
     }
   }
 
@@ -86,7 +87,8 @@ public final class JobHistories {
   public ModelHistory startOf(JobRow job) {
     return stored
         .startOf(job.runId())
-        .orElseGet(() -> traceStart(job))
+        // A later submitter may have had the same base as an export without its history.
+        .orElseGet(() -> traceStart(job, recorded -> !recorded.showsNoTraining()))
         .withEachJob(this::withLateNews);
   }
 
@@ -101,12 +103,15 @@ public final class JobHistories {
         .orElse(job);
   }
 
-  private ModelHistory traceStart(JobRow job) {
+  private ModelHistory traceStart(JobRow job, Predicate<ModelHistory> holdsForBase) {
     BaseModel base = job.spec().model().base();
     ModelHistory below =
         base == null
             ? ModelHistory.of(Origin.SCRATCH)
-            : stored.ofBase(base).orElseGet(() -> ModelHistory.of(Origin.of(base)));
+            : stored
+                .ofBase(base)
+                .filter(holdsForBase)
+                .orElseGet(() -> ModelHistory.of(Origin.ofUnrecorded(base)));
     String initial = job.spec().model().initialWeights();
     if (initial == null) {
       return below;
