@@ -164,7 +164,18 @@ public final class EvaluationMachine {
   private int neededReports(SiteTasks tasks) {
     long asked =
         tasks.values().stream().filter(task -> !task.isDeclined() && !task.isEjected()).count();
-    return Math.max(plan.overtime().neededResults(), (int) Math.ceil(plan.quorum() * asked));
+    int forLoss = (int) Math.ceil(plan.quorum() * asked);
+    // Work that is not counted looks the same when it hangs, so only an essential report waits for
+    // it.
+    return plan.overtime().equals(Overtime.FOR_ALL_SITES)
+            || tasks.values().stream().anyMatch(EvaluationMachine::countsProgress)
+        ? Math.max(plan.overtime().neededResults(), forLoss)
+        : forLoss;
+  }
+
+  private static boolean countsProgress(SiteTask task) {
+    return task.state().isWorking()
+        && !(task.state() instanceof SiteState.Evaluating work && work.total() == 0);
   }
 
   /** Whether enough have answered of those that have or still may. */

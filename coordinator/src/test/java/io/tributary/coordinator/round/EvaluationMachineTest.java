@@ -224,4 +224,33 @@ class EvaluationMachineTest {
       default -> new RoundEvent.TimePassed(now);
     };
   }
+
+  /** Of three sites, some report, and the others still work at the deadline. */
+  private static EvaluationState atDeadline(Overtime overtime, int reports, long totalSteps) {
+    EvaluationMachine patient =
+        new EvaluationMachine(
+            new EvaluationPlan(1, 3, 300, 10_000, 1_000, 0.5, Map.of(), Patience.FULL, overtime));
+    EvaluationState now =
+        patient.step(patient.initial(), new RoundEvent.Began(0, Rounds.sites(3))).state();
+    for (int i = 0; i < 3; i++) {
+      EvaluationEvent event =
+          i < reports
+              ? new EvaluationEvent.Reported(10, site(i), LOSS)
+              : new RoundEvent.WorkAdvanced(10, site(i), 1, 0, totalSteps);
+      now = patient.step(now, event).state();
+    }
+    return patient.step(now, new RoundEvent.TimePassed(10_000)).state();
+  }
+
+  @Test
+  void onceTheLossCountsOnlyCountedWorkGetsOvertime() {
+    assertThat(atDeadline(new Overtime(3), 2, 0)).isInstanceOf(Finished.class);
+    assertThat(atDeadline(new Overtime(3), 2, 50).inOvertime()).isTrue();
+  }
+
+  @Test
+  void uncountedWorkGetsOvertimeWhileItsReportIsEssential() {
+    assertThat(atDeadline(new Overtime(3), 1, 0).inOvertime()).isTrue();
+    assertThat(atDeadline(Overtime.FOR_ALL_SITES, 2, 0).inOvertime()).isTrue();
+  }
 }
