@@ -24,6 +24,7 @@ import io.tributary.common.algorithm.Float32Encoding;
 import io.tributary.common.algorithm.MaskFormat;
 import io.tributary.common.algorithm.UpdateEncoding;
 import io.tributary.common.audit.Audit;
+import io.tributary.common.base.StatedTimes;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.Exchanges;
@@ -529,7 +530,7 @@ public record UpdateExplanation(
         Stream.of(MetricNames.LOSS, MetricNames.SCORES)
             .filter(name -> !PolicyChecks.lets(policy, name))
             .toList(),
-        Sha256.hex(offered.toJson()),
+        Sha256.hex(StatedTimes.unmarked(offered).toJson()),
         PolicyChecks.modelDigest(offered),
         null,
         null,

@@ -7,6 +7,7 @@ import io.tributary.certs.CertificateAuthority;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.audit.EventCommand;
 import io.tributary.common.base.NewDefault;
+import io.tributary.common.base.StatedTimes;
 import io.tributary.common.base.Submission;
 import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.Kinds;
@@ -81,6 +82,7 @@ class LostSitesTest {
     String decline;
     boolean undecided;
     int minQuorum;
+    int pinnedCohort;
 
     Site(String name, List<String> capabilities, String decline) {
       this.decline = decline;
@@ -119,6 +121,9 @@ class LostSitesTest {
         JobSpec job = JobSpec.fromJson(message.getCheckRequest().getJobJson().toByteArray());
         String why =
             undecided ? UNDECIDED : job.round().quorum() < minQuorum ? "least-cohort" : decline;
+        if (pinnedCohort > 0 && job.round().cohort() != pinnedCohort) {
+          why = "policy.jobs";
+        }
         listener.control(
             connection,
             ClientMessages.checked(message.getCheckRequest().getId(), new SiteCheck(null, why)));
@@ -819,5 +824,61 @@ class LostSitesTest {
     var end = core.jobs().ended("tuned");
     now(core.jobs().stop("tuned"));
     assertThat(now(end).outcome()).isEqualTo("stopped");
+  }
+
+  @Test
+  void sitesGetStatedTimesAsTheFileHasThemAndTheDeadlineIsFirm() {
+    serve("north");
+    Site north = connect("north");
+    submit(
+        "study",
+        "round: {cohort: 1, max-attempts: 1, deadline-millis: 600000, evaluation-deadline-millis: 14400000, stall-millis: 900000}");
+    timer.advance(599_000);
+    assertThat(
+            north.heard.stream()
+                .map(each -> each.getJobNews().getJobJson().toStringUtf8())
+                .filter(json -> !json.isEmpty()))
+        .isNotEmpty()
+        .allSatisfy(
+            json ->
+                assertThat(json)
+                    .contains(
+                        "\"deadline-millis\":600000,", "\"evaluation-deadline-millis\":14400000,"));
+    assertThat(view("study").state()).isEqualTo("running");
+    timer.advance(2_000);
+    assertThat(view("study").state()).isEqualTo("failed");
+    assertThat(StatedTimes.markedKeys(now(core.jobs().spec("study"))))
+        .as("what a clone states")
+        .contains("deadline-millis");
+  }
+
+  @Test
+  void anOpenCohortKeepsTheSubmittedTextIfASiteAcceptsOnlyThat() throws IOException {
+    serve("a", "b", "retired");
+    List<Site> sites = connectAll("a", "b");
+    sites.get(0).pinnedCohort = 2;
+    Submission file = submitOpen("");
+    timer.advance(31_000);
+    assertThat(now(core.jobs().spec("open")).toJson()).isEqualTo(file.job().toJson());
+    assertThat(sites).extracting(Site::trainings).containsOnly(1L);
+  }
+
+  @Test
+  void aLongStatedWaitIsNotSpentOnARetiredSite() throws IOException {
+    serve("a", "b", "c", "retired");
+    List<Site> sites = connectAll("a", "b", "c");
+    submitOpen("round: {start-wait-millis: 86400000}");
+    timer.advance(31_000);
+    assertThat(sites).extracting(Site::trainings).containsOnly(1L);
+  }
+
+  @Test
+  void anOpenCohortTakesTheEarlierReleasesTextIfASiteAcceptsOnlyThat() throws IOException {
+    serve("a", "b", "c", "retired");
+    connectAll("a", "b", "c").get(0).pinnedCohort = 3;
+    submitOpen("");
+    timer.advance(31_000);
+    assertThat(now(core.jobs().spec("open")).round().cohort()).isEqualTo(3);
+    assertThat(quorum()).isEqualTo(2);
   }
 }

@@ -10,8 +10,9 @@ import java.math.RoundingMode;
  * Who takes part in a round and how long it waits.
  *
  * <p>A default deadline or wait gives way to a slow or absent site that the round needs, and a
- * stated one does not. To tell them apart, a file and the {@link Builder} store a stated time that
- * equals a default with one more millisecond. The constructors take values as they are stored.
+ * stated one does not. To tell them apart, a file and the {@link Builder} give a stated time that
+ * equals a default one more millisecond, which the coordinator takes off again. The constructors
+ * add nothing.
  *
  * @param cohort updates wanted a round
  * @param overSelection factor by which more sites are asked than wanted; default 1

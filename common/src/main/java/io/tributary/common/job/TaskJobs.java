@@ -128,7 +128,7 @@ public final class TaskJobs {
     return withOldDefaults(job, bound -> !usual.get(bound).equals(asked.get(bound)));
   }
 
-  /** Releases up to d3dfaffe stored a stated time without its {@link Timeout} mark. */
+  /** A coordinator stores a stated time without its {@link Timeout} mark. */
   private static JobSpec withTimeoutsOf(JobSpec begun, JobSpec job) {
     Map<String, Object> before = Kinds.parameters(begun.round());
     Map<String, Object> round = Kinds.parameters(job.round());

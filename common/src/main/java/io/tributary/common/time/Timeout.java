@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * a slow or absent site if it does not.
  *
  * <p>A stored job has all defaults filled in, and older sites refuse any new key. So a stated time
- * that equals a default is stored with one more millisecond. That mark survives every copy of the
- * job, and every release can read it.
+ * that equals a default is read with one more millisecond. That mark takes it to the coordinator,
+ * which keeps it beside the stored job, so that the job's digest does not change.
  */
 @NullMarked
 public enum Timeout {

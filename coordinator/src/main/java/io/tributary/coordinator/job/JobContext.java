@@ -11,6 +11,7 @@ import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.round.Overtime;
 import java.time.Clock;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -22,6 +23,7 @@ import java.util.function.Consumer;
  * @param crash is called at the moments at which a crash would hurt most
  * @param masks of a masked job, unless a simulation leaves them out
  * @param takesTickets see {@link RemoteSum}
+ * @param statedTimes the keys under {@code round} whose default value the job has stated
  */
 record JobContext(
     JobRow job,
@@ -39,7 +41,8 @@ record JobContext(
     ActivityMeter activity,
     ProgressWatch progress,
     Optional<JobMasks> masks,
-    boolean takesTickets) {
+    boolean takesTickets,
+    List<String> statedTimes) {
 
   private static final int DEFAULT_ATTEMPTS = RoundRules.builder().cohort(1).build().maxAttempts();
 
@@ -51,6 +54,7 @@ record JobContext(
   /** Whether a time gives way to slow sites. Simulated sites are late only by design. */
   boolean isFlexible(Timeout timeout, Long storedMillis) {
     return gateway.waitsForSites()
+        && !statedTimes.contains(timeout.key())
         && timeout.isDefault(storedMillis, spec().model().base() != null);
   }
 

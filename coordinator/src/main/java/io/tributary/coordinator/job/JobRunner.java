@@ -153,7 +153,8 @@ public final class JobRunner {
       Consumer<RoundRecord> journal,
       CrashPoint crash,
       Optional<JobMasks> masks,
-      boolean takesTickets) {
+      boolean takesTickets,
+      List<String> statedTimes) {
     this.context =
         new JobContext(
             job,
@@ -171,7 +172,8 @@ public final class JobRunner {
             new ActivityMeter(),
             new ProgressWatch(job.spec().round().stallMillis(), timer, gateway::movedBytes),
             masks,
-            takesTickets);
+            takesTickets,
+            statedTimes);
     this.answers = new LedgerAnswers(ledger, limits);
     this.messages = new TaskMessages(context, answers);
     this.history = new RoundHistory(context);

@@ -1,5 +1,6 @@
 package io.tributary.coordinator.store;
 
+import io.tributary.common.base.StatedTimes;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
@@ -16,7 +17,8 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * The fallbacks that jobs were submitted with: {@code fallbacks/RUN.json} in a home. Where a job
- * has taken one, {@code RUN.txt} says why. The job that counts is always the ledger's.
+ * has taken one, {@code RUN.txt} says why. {@code RUN.times} lists the times that a job states
+ * although they equal a default. The job that counts is always the ledger's.
  */
 @NullMarked
 public final class StoredFallbacks {
@@ -48,6 +50,26 @@ public final class StoredFallbacks {
         .orElseGet(() -> new Submission(job, List.of()));
   }
 
+  public void keepStatedTimes(JobRow row, List<String> keys) {
+    if (!keys.isEmpty()) {
+      write(row.runId() + ".times", String.join("\n", keys).getBytes(StandardCharsets.UTF_8));
+    }
+  }
+
+  /** Returns the keys under {@code round} whose default value the job has stated. */
+  public List<String> statedTimes(JobRow row) {
+    return read(row.runId() + ".times")
+        .map(text -> new String(text, StandardCharsets.UTF_8).lines().toList())
+        .orElse(List.of());
+  }
+
+  /**
+   * Returns the ledger's job in the form that keeps its stated times when it is submitted again.
+   */
+  public JobSpec marked(JobRow row) {
+    return StatedTimes.marked(row.spec(), statedTimes(row));
+  }
+
   public void keepNote(JobRow row, String note) {
     write(row.runId() + ".txt", note.getBytes(StandardCharsets.UTF_8));
   }
@@ -58,11 +80,13 @@ public final class StoredFallbacks {
   }
 
   private Optional<byte[]> read(JobSpec job, String name) {
+    return job.model().base() == null ? Optional.empty() : read(name);
+  }
+
+  private Optional<byte[]> read(String name) {
     Path file = directory.resolve(name);
     try {
-      return job.model().base() != null && Files.exists(file)
-          ? Optional.of(Files.readAllBytes(file))
-          : Optional.empty();
+      return Files.exists(file) ? Optional.of(Files.readAllBytes(file)) : Optional.empty();
     } catch (IOException e) {
       throw failed(e);
     }

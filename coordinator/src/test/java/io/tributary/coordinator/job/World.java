@@ -220,7 +220,8 @@ final class World implements SiteGateway, Timer {
             record -> {},
             this::reached,
             Optional.empty(),
-            false);
+            false,
+            List.of());
     queue.add(runner::start);
   }
 

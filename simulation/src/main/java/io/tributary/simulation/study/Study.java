@@ -3,15 +3,13 @@ package io.tributary.simulation.study;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tributary.client.data.DataFiles;
-import io.tributary.common.config.Kinds;
+import io.tributary.common.base.StatedTimes;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.RoundRules;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Sha256;
-import io.tributary.common.time.Timeout;
 import io.tributary.common.usage.Require;
 import io.tributary.simulation.run.Scenario;
 import io.tributary.simulation.run.Workers;
@@ -283,11 +281,6 @@ public final class Study {
    * The marks of stated times mean nothing in a simulation, and earlier releases' runs lack them.
    */
   private static String withoutMarks(JobSpec job) {
-    Map<String, Object> round = Kinds.parameters(job.round());
-    for (Timeout timeout : Timeout.values()) {
-      round.computeIfPresent(timeout.key(), (key, stored) -> timeout.millis((Long) stored));
-    }
-    return new String(
-        Kinds.with(job, "round", Kinds.create(RoundRules.class, round)).toJson(), UTF_8);
+    return new String(StatedTimes.unmarked(job).toJson(), UTF_8);
   }
 }

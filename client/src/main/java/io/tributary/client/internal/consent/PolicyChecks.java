@@ -3,6 +3,7 @@ package io.tributary.client.internal.consent;
 import io.tributary.client.SitePolicy;
 import io.tributary.client.internal.analysis.AnalysisPolicy;
 import io.tributary.common.algorithm.QFedAvg;
+import io.tributary.common.base.StatedTimes;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
@@ -71,7 +72,10 @@ public final class PolicyChecks {
     boolean trains = !job.asksStatistics() && job.analysis() == null;
     ExternalConfig external = job.model().external();
     if (policy.jobs() != null
-        && !allows(policy.jobs(), job.name(), List.of(Sha256.hex(job.toJson())))) {
+        && !allows(
+            policy.jobs(),
+            job.name(),
+            List.of(Sha256.hex(job.toJson()), Sha256.hex(StatedTimes.unmarked(job).toJson())))) {
       why = "this site's policy.jobs has neither the job's name nor its digest";
     } else if (job.asksStatistics() && !givesStatistics(policy)) {
       why = NO_STATISTICS;

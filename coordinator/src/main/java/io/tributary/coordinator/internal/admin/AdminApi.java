@@ -3,6 +3,7 @@ package io.tributary.coordinator.internal.admin;
 import io.tributary.common.access.Role;
 import io.tributary.common.access.Visitor;
 import io.tributary.common.audit.Audit;
+import io.tributary.common.base.StatedTimes;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
@@ -317,7 +318,7 @@ final class AdminApi {
                               "run",
                               view.runId(),
                               "job",
-                              Sha256.hex(job.toJson()));
+                              Sha256.hex(StatedTimes.unmarked(job).toJson()));
                       return view;
                     }),
             CHANGE_TIMEOUT_MILLIS,

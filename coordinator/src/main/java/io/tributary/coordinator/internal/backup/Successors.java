@@ -18,6 +18,7 @@ import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.ModelRow;
 import io.tributary.coordinator.store.ImportedModels;
+import io.tributary.coordinator.store.StoredFallbacks;
 import io.tributary.coordinator.store.StoredHistories;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -142,6 +143,8 @@ public final class Successors {
         "reason",
         "in place of " + before.runId());
     keepHistory(row, before);
+    StoredFallbacks stored = new StoredFallbacks(home);
+    stored.keepStatedTimes(row, stored.statedTimes(before));
     boolean unusedAdded = ledger.addJob(row);
     ledger.submitter(before.runId()).ifPresent(who -> ledger.keepSubmitter(runId, who));
     if (spec.protectsRecords() && !shownRounds.containsKey(before.runId())) {

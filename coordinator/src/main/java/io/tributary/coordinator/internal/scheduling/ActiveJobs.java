@@ -89,7 +89,11 @@ final class ActiveJobs {
     private boolean parked; // it lacks sites, or an older job has taken its slot back
 
     private Job(
-        JobRow row, Set<String> openKeys, JobStores.Stores stores, Consumer<RoundRecord> journal) {
+        JobRow row,
+        Set<String> openKeys,
+        List<String> statedTimes,
+        JobStores.Stores stores,
+        Consumer<RoundRecord> journal) {
       this.row = row;
       this.uploads = stores.uploads();
       this.runner =
@@ -110,7 +114,8 @@ final class ActiveJobs {
                   .siteVerifier()
                   .filter(any -> row.spec().masksUpdates())
                   .map(verifier -> new JobMasks(row, ledger, verifier, ports.disk())),
-              ports.remote().isPresent());
+              ports.remote().isPresent(),
+              statedTimes);
       ports.test().ifPresent(runner::judgeOn);
       if (ports.foldHook().orElse(null) instanceof SiteChooser chooser) {
         runner.chooseBy(chooser);
@@ -123,6 +128,7 @@ final class ActiveJobs {
           new SiteWait(
               row,
               openKeys,
+              statedTimes,
               !ledger.records(row.runId()).isEmpty(),
               runner,
               answers,
@@ -384,10 +390,14 @@ final class ActiveJobs {
    * own.
    */
   Job add(
-      JobRow row, Set<String> openKeys, JobStores.Stores stores, Consumer<RoundRecord> journal) {
+      JobRow row,
+      Set<String> openKeys,
+      List<String> statedTimes,
+      JobStores.Stores stores,
+      Consumer<RoundRecord> journal) {
     membership.refresh();
     membership.refreshExpiries();
-    Job job = new Job(row, openKeys, stores, journal);
+    Job job = new Job(row, openKeys, statedTimes, stores, journal);
     byId.put(job.runId(), job);
     spools.put(job.runId(), job.uploads());
     leases.join(job.runId());

@@ -4,10 +4,12 @@ import io.tributary.common.base.Submission;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.wire.SiteCheck;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Finds the cohort and the quorum of a job that states no cohort.
@@ -41,29 +43,64 @@ final class OpenCohort {
    * @param poll asks the connected sites whether they could take a job
    */
   CompletableFuture<JobSpec> settle(
-      JobSpec draft, Function<JobSpec, CompletableFuture<SortedMap<String, SiteCheck>>> poll) {
-    if (!submission.openKeys().contains(Submission.QUORUM)) {
+      JobSpec submitted, Function<JobSpec, CompletableFuture<SortedMap<String, SiteCheck>>> poll) {
+    JobSpec draft = draft(submitted);
+    // A site may pin the digest of the submitted text, or of the one for just the connected sites,
+    // which releases up to d3dfaffe made of the same file.
+    JobSpec released =
+        connected < MIN_PRESENT
+            ? submitted
+            : new OpenCohort(submission, connected, 0).draft(submitted);
+    List<JobSpec> others =
+        Stream.of(submitted, released).distinct().filter(job -> !job.equals(draft)).toList();
+    if (others.isEmpty() && !submission.openKeys().contains(Submission.QUORUM)) {
       return CompletableFuture.completedFuture(draft);
     }
-    return poll.apply(draft)
+    return poll.apply(draft).thenCompose(answers -> preferred(others, draft, answers, poll));
+  }
+
+  /**
+   * Returns the first other text that more sites accept, or else the draft with its final quorum.
+   */
+  private CompletableFuture<JobSpec> preferred(
+      List<JobSpec> others,
+      JobSpec draft,
+      Map<String, SiteCheck> answers,
+      Function<JobSpec, CompletableFuture<SortedMap<String, SiteCheck>>> poll) {
+    if (others.isEmpty() || willing(answers) == answers.size()) {
+      return lowered(draft, answers, poll);
+    }
+    JobSpec other = others.get(0);
+    return poll.apply(other)
         .thenCompose(
-            answers -> {
-              int willing = (int) answers.values().stream().filter(OpenCohort::mayAccept).count();
-              JobSpec lower = fitted(draft, willing);
-              if (willing + away == 0 || lower.round().quorum() >= draft.round().quorum()) {
-                return CompletableFuture.completedFuture(draft);
-              }
-              // A site's policy may demand the higher quorum, or its steward has approved that
-              // text.
-              int highest =
-                  Math.max(lower.round().quorum(), Math.min(willing, draft.round().quorum()));
-              return poll.apply(lower)
-                  .thenApply(
-                      again ->
-                          losesASite(answers, again)
-                              ? Submission.withCohort(draft, draft.round().cohort(), highest)
-                              : lower);
-            });
+            again ->
+                willing(again) > willing(answers) && willing(again) >= other.round().quorum()
+                    ? CompletableFuture.completedFuture(other)
+                    : preferred(others.subList(1, others.size()), draft, answers, poll));
+  }
+
+  private static int willing(Map<String, SiteCheck> answers) {
+    return (int) answers.values().stream().filter(OpenCohort::mayAccept).count();
+  }
+
+  /** Fits an open quorum to the sites that may accept the draft. */
+  private CompletableFuture<JobSpec> lowered(
+      JobSpec draft,
+      Map<String, SiteCheck> answers,
+      Function<JobSpec, CompletableFuture<SortedMap<String, SiteCheck>>> poll) {
+    int willing = willing(answers);
+    JobSpec lower = fitted(draft, willing);
+    if (willing + away == 0 || lower.round().quorum() >= draft.round().quorum()) {
+      return CompletableFuture.completedFuture(draft);
+    }
+    // A site's policy may demand the higher quorum, or its steward has approved that text.
+    int highest = Math.max(lower.round().quorum(), Math.min(willing, draft.round().quorum()));
+    return poll.apply(lower)
+        .thenApply(
+            again ->
+                losesASite(answers, again)
+                    ? Submission.withCohort(draft, draft.round().cohort(), highest)
+                    : lower);
   }
 
   private JobSpec fitted(JobSpec job, int present) {

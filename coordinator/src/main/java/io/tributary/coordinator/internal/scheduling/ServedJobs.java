@@ -6,6 +6,7 @@ import static io.tributary.common.config.UserErrorException.refused;
 import com.google.protobuf.ByteString;
 import io.tributary.common.algorithm.Custom;
 import io.tributary.common.audit.Audit;
+import io.tributary.common.base.StatedTimes;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
@@ -202,7 +203,7 @@ public final class ServedJobs implements Jobs {
 
   @Override
   public CompletableFuture<JobSpec> spec(String name) {
-    return ask(() -> views.named(name).spec());
+    return ask(() -> new StoredFallbacks(home).marked(views.named(name)));
   }
 
   @Override
@@ -256,8 +257,10 @@ public final class ServedJobs implements Jobs {
       throw nameTaken(submitted);
     }
     requireServing();
-    JobSpec job = SummedValues.inNewestFormat(submitted);
-    Submission submission = new Submission(job, given.fallbacks(), given.openKeys());
+    JobSpec job = SummedValues.inNewestFormat(StatedTimes.unmarked(submitted));
+    Submission submission =
+        new Submission(
+            job, given.fallbacks().stream().map(StatedTimes::unmarked).toList(), given.openKeys());
     submission.choices().forEach(this::requireRunnable);
     int queued = ledger.countJobs(Set.of(JobState.QUEUED));
     if (queued >= options.maxQueuedJobs()) {
@@ -278,6 +281,9 @@ public final class ServedJobs implements Jobs {
             ByteString.copyFrom(pseudonymKey),
             ports.clock().instant());
     new StoredFallbacks(home).keep(row, submission);
+    if (active.membership().isDeployed()) { // in a simulation, every time is firm
+      new StoredFallbacks(home).keepStatedTimes(row, StatedTimes.markedKeys(submitted));
+    }
     new JobHistories(ledger, home).keepStart(row);
     if (!ledger.addJob(row)) {
       throw nameTaken(job);
@@ -307,7 +313,7 @@ public final class ServedJobs implements Jobs {
     JobRow row = known.get();
     Submission settled = given.settledAs(row.spec().round());
     JobSpec job = settled.job();
-    List<JobSpec> fallbacks = settled.fallbacks();
+    List<JobSpec> fallbacks = settled.fallbacks().stream().map(StatedTimes::unmarked).toList();
     if (!fallbacks.contains(row.spec())
         && !Arrays.equals(
             row.spec().toJson(), TaskJobs.continuing(row.jobJson().toByteArray(), job).toJson())) {
@@ -433,9 +439,14 @@ public final class ServedJobs implements Jobs {
   }
 
   private Job assemble(JobRow row) {
+    StoredFallbacks stored = new StoredFallbacks(home);
     try {
       return active.add(
-          row, new StoredFallbacks(home).of(row).openKeys(), stores.open(row), stores.journal(row));
+          row,
+          stored.of(row).openKeys(),
+          stored.statedTimes(row),
+          stores.open(row),
+          stores.journal(row));
     } catch (IOException e) {
       throw failed(
           ("the coordinator cannot use %s (%s); nothing is lost: put that right and start it again,"

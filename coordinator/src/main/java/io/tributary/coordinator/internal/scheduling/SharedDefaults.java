@@ -5,6 +5,7 @@ import io.tributary.common.base.KnownFallbacks;
 import io.tributary.common.base.Submission;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.RoundRules;
+import io.tributary.common.time.Timeout;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.SiteCheck;
@@ -43,7 +44,11 @@ final class SharedDefaults {
   private static final int MAX_NAMED = 5;
 
   private record Wait(
-      Countdown notice, Countdown gathering, Countdown reconnecting, long gatherMillis) {}
+      Countdown notice,
+      Countdown gathering,
+      Countdown reconnecting,
+      Countdown grace,
+      long graceMillis) {}
 
   private final Ledger ledger;
   private final Membership membership;
@@ -117,7 +122,8 @@ final class SharedDefaults {
       return false;
     }
     boolean over = wait.gathering().isOver();
-    List.of(wait.notice(), wait.gathering(), wait.reconnecting()).forEach(Countdown::reset);
+    List.of(wait.notice(), wait.gathering(), wait.reconnecting(), wait.grace())
+        .forEach(Countdown::reset);
     return over && !wasPolled; // an open cohort gathers its connected sites in any case
   }
 
@@ -153,7 +159,7 @@ final class SharedDefaults {
   private Optional<JobSpec> polled(JobRow row, Submission submission) {
     CompletableFuture<JobSpec> answer = polls.get(row.runId());
     if (answer == null) {
-      answer = openCohort(submission).settle(choice(submission), poll);
+      answer = openCohort(submission).settle(knownToAll(submission), poll);
       polls.put(row.runId(), answer);
       if (!answer.isDone()) {
         ledger.setJobState(row.runId(), JobState.QUEUED, "asks its sites");
@@ -279,10 +285,10 @@ final class SharedDefaults {
             : rules.quorum();
     boolean tooFew = takesAll || connected < (expectsNew ? rules.cohort() : quorum);
     // Only a federation that is still starting up holds an open cohort for long.
-    boolean brief =
-        takesAll
-            && (connected >= quorum || !expectsNew)
-            && SiteWait.waitsForEver(membership, rules);
+    long graceMillis =
+        connected >= quorum || !expectsNew
+            ? rules.rejoinGraceMillis()
+            : Timeout.START_WAIT.fineTuningMillis();
     if (!waits.containsKey(row.runId())) {
       membership.refreshExpiries();
     }
@@ -295,13 +301,21 @@ final class SharedDefaults {
                     new Countdown(timer, () -> tellOperator(row)),
                     new Countdown(timer, lookAgain),
                     new Countdown(timer, lookAgain),
-                    brief ? rules.rejoinGraceMillis() : rules.startWaitMillis()));
+                    new Countdown(timer, lookAgain),
+                    graceMillis));
     wait.notice().runWhile(connected < quorum, SiteWait.NOTICE_MILLIS);
     wait.gathering()
         .runWhile(
-            connected >= quorum || !SiteWait.waitsForEver(membership, rules), wait.gatherMillis());
+            connected >= quorum
+                || !SiteWait.waitsForEver(membership, rules, stored.statedTimes(row)),
+            rules.startWaitMillis());
+    wait.grace()
+        .runWhile(
+            takesAll && connected >= quorum && membership.mode() == Membership.Mode.SERVING,
+            wait.graceMillis());
     wait.reconnecting().runWhile(reconnectMillis > 0, reconnectMillis);
     if (wait.gathering().isOver()
+        || wait.grace().isOver()
         || (!tooFew && (reconnectMillis <= 0 || wait.reconnecting().isOver()))) {
       return false;
     }

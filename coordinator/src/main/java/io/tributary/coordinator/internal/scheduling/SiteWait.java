@@ -44,6 +44,7 @@ final class SiteWait {
   private static final long DELAY_REPEAT_MILLIS = 3_600_000;
 
   private final JobRow job;
+  private final List<String> statedTimes;
   private final JobRunner runner;
   private final JobAnswers answers;
   private final Membership membership;
@@ -72,6 +73,7 @@ final class SiteWait {
   SiteWait(
       JobRow job,
       Set<String> openKeys,
+      List<String> statedTimes,
       boolean hasBegun,
       JobRunner runner,
       JobAnswers answers,
@@ -80,6 +82,7 @@ final class SiteWait {
       Supplier<Audit> audit,
       Runnable lookAgain) {
     this.job = job;
+    this.statedTimes = statedTimes;
     this.runner = runner;
     this.takesAllSites = openKeys.contains(Submission.COHORT);
     this.mayAwaitStewards =
@@ -190,11 +193,12 @@ final class SiteWait {
   }
 
   private boolean waitsForEver() {
-    return waitsForEver(membership, job.spec().round());
+    return waitsForEver(membership, job.spec().round(), statedTimes);
   }
 
-  static boolean waitsForEver(Membership membership, RoundRules rules) {
+  static boolean waitsForEver(Membership membership, RoundRules rules, List<String> statedTimes) {
     return membership.mode() == Membership.Mode.SERVING
+        && !statedTimes.contains(Timeout.START_WAIT.key())
         && Timeout.START_WAIT.isDefault(rules.startWaitMillis(), false);
   }
 

@@ -2,6 +2,7 @@ package io.tributary.coordinator.internal.scheduling;
 
 import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBuf;
+import io.tributary.common.base.StatedTimes;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
@@ -225,7 +226,7 @@ public final class Sites {
         owner,
         () -> {
           jobs.membership().refresh();
-          return begin(defaults.choice(job), /* tentative= */ false);
+          return begin(StatedTimes.unmarked(defaults.choice(job)), /* tentative= */ false);
         });
   }
 

@@ -11,6 +11,7 @@ import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.store.HomeLedger;
+import io.tributary.coordinator.store.StoredFallbacks;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -50,7 +51,7 @@ public final class HomeJobs implements JobReader {
 
   @Override
   public JobSpec spec(String name) {
-    return see(views -> views.named(name).spec());
+    return see(views -> new StoredFallbacks(home).marked(views.named(name)));
   }
 
   @Override
