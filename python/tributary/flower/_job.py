@@ -81,11 +81,9 @@ def positive(key: str, value: Any, kinds: Any = int) -> Any:
     return value
 
 
-def completed(job: Config, rounds: int, cohort: int, timeout_seconds: float | None, deployed: bool) -> Config:
+def completed(job: Config, rounds: int, cohort: int, timeout_seconds: float | None) -> Config:
     millis = round(1000 * (timeout_seconds or _TIMEOUT_SECONDS))
     waits = {"deadline-millis": millis, "evaluation-deadline-millis": millis}
-    if deployed and not timeout_seconds and job.get("round", {}).get("quorum", cohort) == cohort:
-        waits = {}  # every update is needed, and only a default deadline waits for a slow site
     job = {**job, "rounds": rounds, "local": _LOCAL, "round": {**waits, **job.get("round", {}), "cohort": cohort}}
     aggregation = job.get("aggregation", {})
     if aggregation.get("rule", "weighted-mean") == "weighted-mean":

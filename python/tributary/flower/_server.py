@@ -191,7 +191,6 @@ def _run_main(
         if not takes(strategy):
             return flowers(strategy, *positional, **named)
         call = inspect.signature(flowers).bind(strategy, *positional, **named)
-        timeout = call.arguments.get("timeout")
         call.apply_defaults()
         given = call.arguments
         return train(
@@ -200,7 +199,7 @@ def _run_main(
                 job,
                 initial_parameters=given["initial_arrays"],
                 rounds=given["num_rounds"],
-                timeout_seconds=timeout,
+                timeout_seconds=given["timeout"],
                 train_config=given["train_config"],
                 evaluate_config=given["evaluate_config"],
                 evaluate_fn=given["evaluate_fn"],

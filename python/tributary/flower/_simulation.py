@@ -143,7 +143,7 @@ class Simulation:
         if plan.evaluate_fn and "personal" in job.get("model", {}):
             raise Unsupported("evaluate_fn does not go with model.personal: the server has no whole model")
         live = not self._began_in_a_release()
-        whole, first = app._prepared(job, plan, len(nodes), nodes[0], self._run_id, live, deployed=False)
+        whole, first = app._prepared(job, plan, len(nodes), nodes[0], self._run_id, live)
         told = [first.settings.text(), *([_described(app._config_layers(plan)), plan.evaluators(len(nodes))] * live)]
         first.trainer = self._out and self._fingerprint(*told)
         one_will_do = job.get("aggregation", {}).get("rule", "weighted-mean") in _RULES_FOR_ONE_UPDATE

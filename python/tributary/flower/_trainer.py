@@ -169,7 +169,7 @@ class Trainer:
         nodes = self._nodes(_job.positive("round.cohort", sites))
 
         def submit(plan: Plan) -> NoReturn:
-            whole, first = self._prepared(job, plan, sites, nodes[0], context.run_id, live=False, deployed=True)
+            whole, first = self._prepared(job, plan, sites, nodes[0], context.run_id, live=False)
             if 0 < plan.evaluators(sites) < sites:
                 warnings.warn("in a deployed job every site evaluates, whatever fraction_evaluate is", stacklevel=2)
             if skipped := plan.after_rounds():
@@ -218,7 +218,7 @@ class Trainer:
         }
 
     def _prepared(
-        self, job: Config, plan: Plan, sites: int, node_config: Config, run_id: int, live: bool, deployed: bool
+        self, job: Config, plan: Plan, sites: int, node_config: Config, run_id: int, live: bool
     ) -> tuple[Config, FirstModel]:
         """The job for the coordinator. Unless it is `live`, it holds every round's configs."""
         rounds = _job.positive("rounds", job.get("rounds", _ROUNDS if plan.rounds is None else plan.rounds))
@@ -245,7 +245,7 @@ class Trainer:
             self._loss_key,
             live,
         )
-        return _job.completed(job, rounds, cohort, plan.timeout_seconds, deployed), FirstModel(settings, arrays)
+        return _job.completed(job, rounds, cohort, plan.timeout_seconds), FirstModel(settings, arrays)
 
 
 def _seed_of(job: Config) -> int:
