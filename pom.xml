@@ -90,7 +90,7 @@
     <moved.training.pretrained.flat>training.pretrained.internal.flat.(ClassifierFiles|WeightAssembly)</moved.training.pretrained.flat>
     <before.nullaway.moved>${moved.client.terms}|${moved.client.home}|${moved.client.log}|${moved.client.analysis}|${moved.client.consent}|${moved.client.privacy}|${moved.client.storage}|${moved.client.task}|${moved.client.connection}|${moved.client.page}|${moved.client.data.files}|${moved.client.data.tables}|${moved.client.data.conversations}|${moved.client.data.texts}|${moved.coordinator.sites}|${moved.coordinator.views}|${moved.coordinator.scheduling}|${moved.coordinator.reports}|${moved.coordinator.admin}|${moved.training.pretrained.formats}|${moved.training.pretrained.families}|${moved.training.pretrained.heads}|${moved.training.pretrained.bases}|${moved.training.pretrained.flat}</before.nullaway.moved>
     <!-- Tests are left out, and picocli sets the fields that it knows. -->
-    <nullaway>-XepOpt:NullAway:AnnotatedPackages=io.tributary -XepOpt:NullAway:UnannotatedSubPackages=io.tributary.(${before.nullaway}).[A-Z]\w*,io.tributary.(${before.nullaway.moved}),\S*(Test|IT) -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine</nullaway>
+    <nullaway>-XepOpt:NullAway:AnnotatedPackages=io.tributary -XepOpt:NullAway:UnannotatedSubPackages=io.tributary.(${before.nullaway}).[A-Z]\w*,io.tributary.(${before.nullaway.moved}),\S*(Test|IT|Rehearsal) -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine</nullaway>
     <nullaway.version>0.12.10</nullaway.version>
     <jspecify.version>1.0.1</jspecify.version>
     <errorprone.version>2.42.0</errorprone.version>
