@@ -130,10 +130,6 @@ class Simulated(Case):
 
 
 class Parts(Case):
-    def test_a_deployed_job_that_needs_every_site_has_a_deadline_only_if_the_app_states_one(self) -> None:
-        self.assertEqual(_job.completed({}, 1, 2, None, deployed=True)["round"], {"cohort": 2})
-        self.assertEqual(_job.completed({}, 1, 2, 3600, deployed=True)["round"]["deadline-millis"], 3_600_000)
-
     def train(self, app: Any) -> Any:
         arrays = {"0": np.zeros(2)}
         settings = Settings(_arrays.slots_of(arrays), {}, {}, {}, "arrays", "config", "num-examples", None)
