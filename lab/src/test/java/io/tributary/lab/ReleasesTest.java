@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.cli.Main;
 import io.tributary.client.AgentOptions;
 import io.tributary.client.ClientAgent;
 import io.tributary.client.SiteConfig;
+import io.tributary.common.history.HistoryFile;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.TaskJobs;
 import io.tributary.common.store.Json;
@@ -183,7 +185,8 @@ class ReleasesTest {
     String columns = Files.readAllLines(directory.resolve("simulated/rounds.csv")).get(0);
     JsonNode line = stored("home/runs/half/rounds.jsonl");
     for (String[] answer : byServed.get(false)) {
-      compare(answer[0] + " ", Json.MAPPER.readTree(answer[1]), json(answer[0]), lost);
+      compare(
+          answer[0] + " ", Json.MAPPER.readTree(answer[1]), withoutNewFiles(json(answer[0])), lost);
     }
     try (CoordinatorServer coordinator = serve()) {
       compare(
@@ -206,6 +209,17 @@ class ReleasesTest {
     assertThat(lost).isEmpty();
     assertThat(Files.readAllLines(directory.resolve("simulated/rounds.csv")).get(0).split(",", -1))
         .contains(columns.split(",", -1));
+  }
+
+  /** An export counts the bytes of all its files. The releases wrote no card and no history. */
+  private JsonNode withoutNewFiles(JsonNode answer) throws IOException {
+    if (!answer.has("bytes") || !answer.path("format").asText().equals("safetensors")) {
+      return answer;
+    }
+    Path export = directory.resolve(answer.get("out").asText());
+    long added =
+        Files.size(export.resolve("README.md")) + Files.size(export.resolve(HistoryFile.NAME));
+    return ((ObjectNode) answer).put("bytes", answer.get("bytes").asLong() - added);
   }
 
   @ParameterizedTest
