@@ -37,6 +37,15 @@ final class CudaDevice implements Device {
     checkBlas(cublas.cublasCreate_v2(blas));
   }
 
+  /** Fails as a missing driver does. ND4J's own check would print a stack trace. */
+  static void requirePresent() {
+    int[] count = {0};
+    int status = cudart.cudaGetDeviceCount(count);
+    if (count[0] == 0) {
+      throw new LinkageError("CUDA finds no GPU: status " + status);
+    }
+  }
+
   /** Each thread has its own stream and current GPU, and an engine may pass to another thread. */
   private CUstream_st stream() {
     if (owner != Thread.currentThread()) {

@@ -138,6 +138,9 @@ public final class Nd4jBackend implements Backend {
   /** Starts ND4J for the calling thread, or says what it lacks. */
   private static void load() {
     try {
+      if (BackendKind.builtForCuda()) {
+        CudaDevice.requirePresent();
+      }
       ComputeThreads.use(ComputeThreads.count());
     } catch (LinkageError e) {
       if (!BackendKind.builtForCuda()) {
