@@ -120,6 +120,28 @@ class SolvedHeadSitesTest extends ExampleFederation {
     assertThat(summary.isCompleted()).as(summary.reason()).isTrue();
     assertThat(summary.heldOutLossFinal()).isLessThan(summary.heldOutLossInitial() / 2);
     assertSitesHave(summary.modelDigest(), 0);
+    assertThat(run(0, "job show a" + CONFIG))
+        .contains("kept its best checkpoint: the solved head", "solving the head only, 2 sites")
+        .containsPattern("north +0 of 0 +- ");
+    run(0, "job fetch a --out ~model" + CONFIG);
+    run(0, "model export --model ~model --format safetensors --out ~export");
+    assertThat(directory.resolve("export/README.md"))
+        .content()
+        .contains("solving the head only", "The same data chose this checkpoint")
+        .doesNotContain("MISSING");
+  }
+
+  @Test
+  void aJobThatAllSitesDeclinedHasNotChangedItsHead() throws Exception {
+    federateImages("model: {from: 'TINY', tuning: {kind: lora}}, dataset: absent");
+    start("north", "south");
+    run(1, "job submit --wait --job ~job.yaml" + CONFIG);
+    assertThat(run(0, "job fetch a --out ~model" + CONFIG))
+        .contains("has not trained the model at all");
+    run(0, "model export --model ~model --format peft --out ~export");
+    assertThat(directory.resolve("export/README.md"))
+        .content()
+        .contains("`MISSING`. That is expected");
   }
 
   @Test

@@ -126,6 +126,8 @@ class TablesTest extends ExampleFederation {
     Path home = finished.get("north").take();
     ModelDescription kept = new ModelDirectory(home).description();
     assertThat(kept.round()).isEqualTo(summary.rounds() - 3);
+    assertThat(run(0, "job show patients --config ~coordinator.yaml"))
+        .containsPattern("north +%1$s of %1$s ".formatted(kept.round()));
     assertThat(kept.digest())
         .isEqualTo(summary.modelDigest())
         .isEqualTo(

@@ -256,6 +256,10 @@ class TrainedModelsTest extends ExampleFederation {
             .min(Comparator.comparing(record -> record.heldOut().loss()))
             .orElseThrow();
     assertThat(job.job().modelDigest()).isEqualTo(best.modelDigest());
+    assertThat(page("patients"))
+        .contains(
+            "kept its best checkpoint: round " + best.round(),
+            best.round() + " of " + best.round());
     JobSummary summary = coordinator.jobs().ended("patients").get();
     assertThat(summary.modelDigest()).isEqualTo(best.modelDigest());
     assertThat(summary.heldOutLossFinal()).isEqualTo(best.heldOut().loss());

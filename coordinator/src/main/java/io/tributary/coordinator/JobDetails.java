@@ -10,8 +10,8 @@ import java.util.List;
  *
  * @param job where it stands
  * @param status rounds, sites and losses
- * @param notes sentences on how much data the job reads, and on defaults that it does without;
- *     absent if there are none
+ * @param notes sentences on the kept checkpoint, on how much data the job reads, and on defaults
+ *     that it does without; absent if there are none
  * @param contributors the sites whose updates were aggregated; absent if there are none
  */
 public record JobDetails(
@@ -24,8 +24,8 @@ public record JobDetails(
    *
    * @param site its name
    * @param rounds how many rounds aggregated its update
-   * @param ofRounds how many rounds the job has recorded
-   * @param weightShare its part of each round's total weight after all cuts, averaged over all
+   * @param ofRounds how many recorded rounds are in the job's model
+   * @param weightShare its part of each round's total weight after all cuts, averaged over those
    *     rounds, from 0 to 1; absent if the coordinator does not know it
    * @param missedRounds such as "2, 5 to 9"; absent if there are none
    */

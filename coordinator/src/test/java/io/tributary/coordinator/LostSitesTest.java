@@ -413,7 +413,9 @@ class LostSitesTest {
     connect("north");
     submit("study", "sites: [north, suoth]");
     assertThat(view("study").state()).isEqualTo("failed");
-    assertThat(view("study").reason()).contains("suoth: no site of this name");
+    assertThat(view("study").reason())
+        .contains("suoth: no site of this name")
+        .doesNotContain("Declined by suoth");
     now(core.jobs().stop("study"));
     assertThat(view("study").reason()).endsWith("after it had failed with too few sites");
     assertThat(view("study").sites()).containsExactly("north");

@@ -100,7 +100,7 @@ class MuteSiteTest {
             site ->
                 assertThat(site.reason())
                     .isEqualTo(
-                        "still offered when the round stopped waiting for sites that had stalled,"
+                        "still expected to answer when the round stopped waiting for sites that had stalled,"
                             + " with 3 updates"));
     return records;
   }

@@ -4,6 +4,8 @@ import io.tributary.cli.options.NewOutput;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.history.Histories;
+import io.tributary.common.history.TrainingJob;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.model.ModelDirectory;
@@ -83,7 +85,7 @@ final class JobFetchCommand extends JobCommand.OneJob {
     }
     if (job.round() == 0 && spec.rounds() > 0) {
       text.println(
-          Exchanges.areIn(spec)
+          Exchanges.areIn(spec) && !hasNoContributor(directory)
               ? "warning: no round was completed, so only the head has changed, and it may be half solved."
               : "warning: no round was completed, so this job has not trained the model at all.");
       return;
@@ -117,6 +119,14 @@ final class JobFetchCommand extends JobCommand.OneJob {
       text.println("It lacks what each site keeps for itself: use finished/ in a site's home.");
     }
     uses.forEach(text::println);
+  }
+
+  private static boolean hasNoContributor(Path directory) {
+    return Histories.of(new ModelDirectory(directory))
+        .lastJob()
+        .map(TrainingJob::sites)
+        .filter(sites -> sites.count() == 0)
+        .isPresent();
   }
 
   private static long megabytes(long bytes) {

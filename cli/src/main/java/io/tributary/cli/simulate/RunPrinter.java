@@ -59,6 +59,7 @@ final class RunPrinter implements RunListener {
             options.data().unit(),
             job.countsRightTokens() ? Objective.CLASSIFICATION : job.objective());
     display.onTest(job.evaluatesOnTest());
+    display.noisyLoss(job.protectsRecords() && !job.evaluatesOnTest());
     if (job.finetunesOnImages()
         && !Exchanges.areIn(job)
         && job.data().augment() == null

@@ -3,6 +3,7 @@ package io.tributary.cli.simulate;
 import io.tributary.cli.job.NextSteps;
 import io.tributary.cli.progress.Activity;
 import io.tributary.cli.progress.TimeLeft;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.Scores;
@@ -35,6 +36,7 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
   private final LongAdder tasks = new LongAdder();
   private final SolveProgress solve = new SolveProgress();
   private boolean onTest;
+  private boolean noisyLoss;
   private boolean resumed;
   private volatile boolean encodesOnce;
   private volatile int sites;
@@ -59,6 +61,19 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
   /** Says whether the job is judged on test data. */
   public void onTest(boolean judged) {
     onTest = judged;
+  }
+
+  void noisyLoss(boolean noisy) {
+    noisyLoss = noisy;
+  }
+
+  /** A site reports 0 if noise takes its loss below that, which would read as a perfect model. */
+  private boolean isClamped(Double loss) {
+    return noisyLoss && loss != null && loss == 0;
+  }
+
+  private String loss(Double loss) {
+    return isClamped(loss) ? "hidden by noise" : number("%.4f", loss);
   }
 
   /** Says that only a head is trained. Then the first round's pace tells nothing of the others. */
@@ -132,7 +147,8 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
         resumed = true;
         say("The rounds above are from an earlier call, which resumes here.");
       }
-      out.println(row(line));
+      out.println(
+          row(isClamped(line.heldOutLoss()) ? Kinds.with(line, "held-out-loss", null) : line));
     }
   }
 
@@ -246,8 +262,8 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
         "%s: %s loss %s (%s before); %s.",
         end,
         onTest ? "test" : "validation",
-        number("%.4f", result.finalLoss()),
-        number("%.4f", result.initialLoss()),
+        loss(result.finalLoss()),
+        loss(result.initialLoss()),
         count(result.droppedSites(), "dropout") + (solve.hasBegun() ? " in training" : ""));
     NextSteps.verdict(out, result.scores(), result.remark());
     say("Model %s", result.modelDigest());

@@ -72,4 +72,18 @@ class SimulationDisplayTest {
     display.round(LINE);
     assertThat(out.toString()).containsOnlyOnce("resumes here");
   }
+
+  @Test
+  void aLossOfZeroIsWithheldOnlyIfItHasNoise() {
+    for (boolean noisy : List.of(false, true)) {
+      StringWriter out = new StringWriter();
+      SimulationDisplay display =
+          new SimulationDisplay(new PrintWriter(out), 1, "texts", Objective.LANGUAGE_MODEL);
+      display.noisyLoss(noisy);
+      display.started(2, 10, 10, 1);
+      display.round(
+          new RoundLine(1, 1, "committed", 2, 2, 0, 0, 0, 0.0, 9, 4.5, 2.5, 4.0, "digest", null));
+      assertThat(out.toString()).containsPattern((noisy ? " -" : "0.0000") + " +2.50");
+    }
+  }
 }

@@ -276,8 +276,10 @@ class PrivateRecordsTest {
     Map.of(
             LOGISTIC + ", keep: best",
             "keep: best",
+            LOGISTIC + ", keep: best, stop-after: 2",
+            "--unset keep",
             LOGISTIC + ", stop-after: 2",
-            "stop-after",
+            "--unset stop-after",
             LOGISTIC.replace("range: [0, 9]", "scale: site"),
             "scale: site",
             "model: {preset: moe-tiny}",

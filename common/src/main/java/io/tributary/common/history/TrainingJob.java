@@ -50,8 +50,10 @@ public record TrainingJob(
    * The scores of the model as this job left it.
    *
    * @param sites whose validation data they cover; 0 for a simulation's test set
+   * @param choseCheckpoint whether the same data chose this model as the job's best
    */
-  public record Evaluation(int sites, long examples, Map<String, Double> scores) {
+  public record Evaluation(
+      int sites, long examples, Map<String, Double> scores, boolean choseCheckpoint) {
     public Evaluation {
       Checks.required("scores", scores);
       scores.forEach(Checks::required);
@@ -120,7 +122,10 @@ public record TrainingJob(
     return "job %s: %s, %s, %s%s%s"
         .formatted(
             name,
-            count(rounds, "round"),
+            // Only the solve of a head has contributors before round 1.
+            rounds == 0 && sites != null && sites.count > 0
+                ? "solving the head only"
+                : count(rounds, "round"),
             sitesText(),
             dpSgd != null
                 ? "DP-SGD with " + DpSgd.text(dpSgd.epsilon(), dpSgd.delta())

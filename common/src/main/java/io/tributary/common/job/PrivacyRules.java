@@ -93,11 +93,11 @@ public record PrivacyRules(
     forbid(
         keep == JobSpec.Keep.BEST,
         "keep: best",
-        "it would follow the noise of the evaluations; leave it out");
+        "it would follow the noise of the evaluations; leave it out (in a clone: --unset keep)");
     forbid(
         stopAfter != null,
         "stop-after",
-        "it would follow the noise of the evaluations; leave it out");
+        "it would follow the noise of the evaluations; leave it out (in a clone: --unset stop-after)");
     forbid(
         model instanceof TableConfig table
             && table.features().stream().anyMatch(feature -> feature.scale() != null),

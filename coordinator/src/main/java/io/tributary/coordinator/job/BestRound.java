@@ -7,6 +7,7 @@ import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.coordinator.round.HeldOutLoss;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -32,6 +33,8 @@ public final class BestRound {
   private final JobSpec job;
   private final Convergence convergence;
   private final Set<String> inHead = new HashSet<>(); // the sites of all solves
+  // The first candidate, and the first that other sites scored. One differs from any best round.
+  private final Map<Set<String>, Integer> roundsByScorers = new LinkedHashMap<>();
   private RoundRecord scored; // the newest that the convergence knows
   private RoundRecord best;
   private RoundRecord latest;
@@ -61,6 +64,9 @@ public final class BestRound {
               || (job.model().base() != null
                   && (job.model().textConfig().head().languageModel()
                       || job.model().base().classifier()));
+      if (trained && record.heldOut().loss() != null && roundsByScorers.size() < 2) {
+        roundsByScorers.putIfAbsent(scorers(record), record.round());
+      }
       boolean knowsMore = addSitesOfSolve(record);
       if (trained
           && record.heldOut().loss() != null
@@ -186,6 +192,39 @@ public final class BestRound {
         .orElse(null);
   }
 
+  /** Says that a model is the best checkpoint, if it is, and how it was chosen. */
+  public List<String> notesOn(String digest) {
+    if (best == null || job.rounds() == 0 || !best.modelDigest().equals(digest)) {
+      return List.of();
+    }
+    String kept =
+        "The job kept its best checkpoint: "
+            + (best.round() > 0
+                ? "round " + best.round()
+                : best.outcome().equals(Exchanges.SOLVED)
+                    ? "the solved head, before round 1"
+                    : "the initial model")
+            + (best.round() < latest.round() ? ". Later rounds are not in the model." : ".");
+    return Stream.concat(
+            Stream.of(kept), otherScorers().map(how -> "Note that " + how + ".").stream())
+        .toList();
+  }
+
+  private Optional<String> otherScorers() {
+    Set<String> own = scorers(best);
+    return roundsByScorers.entrySet().stream()
+        .filter(other -> !other.getKey().equals(own))
+        .findFirst()
+        .map(
+            other ->
+                "different sites scored round %s (%s of them) and round %s (%s), so rounds are compared on the sites that they share, if any"
+                    .formatted(other.getValue(), other.getKey().size(), best.round(), own.size()));
+  }
+
+  private static Set<String> scorers(RoundRecord record) {
+    return reports(record).map(RoundRecord.SiteLoss::site).collect(Collectors.toSet());
+  }
+
   private String earlierBest() {
     if (best.round() == latest.round()) {
       return null;
@@ -213,6 +252,7 @@ public final class BestRound {
             ? ": its model is the finished one"
             : job.local() != null && job.local().classWeights() != null
                 ? ": that loss ignores the class weights, and the last round counts"
-                : ": the last round counts, unless the job says keep: best");
+                : ": the last round counts, unless the job says keep: best")
+        + otherScorers().map(how -> "; " + how).orElse("");
   }
 }

@@ -168,7 +168,7 @@ public final class DataCoverage {
               unread,
               total(),
               100 * unread / total(),
-              advice()));
+              advice(unread)));
     }
     long idle =
         seen.stream().filter(site -> !sizes.containsKey(site) && !inHead.contains(site)).count();
@@ -214,8 +214,18 @@ public final class DataCoverage {
                 Attendance.names(cut)));
   }
 
-  private String advice() {
-    if (job.local().epochs() != null || TunedDefaults.spreadsPasses(job)) {
+  private double unreadWithoutAbsences() {
+    return sizes.entrySet().stream()
+        .filter(site -> !inHead.contains(site.getKey()))
+        .mapToDouble(site -> site.getValue() * Math.pow(1 - shareOfRound(site.getValue()), rounds))
+        .sum();
+  }
+
+  /** Names the cause of most of what stayed unread. */
+  private String advice(double unread) {
+    if (job.local().epochs() != null
+        || TunedDefaults.spreadsPasses(job)
+        || unreadWithoutAbsences() < unread / 2) {
       return "not every site trained in all of the job's rounds";
     }
     return job.protectsRecords()

@@ -20,6 +20,10 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public record Attendance(SortedMap<SiteName, Standing> sites, int needed, boolean complete) {
+  /** The reason of a site that does not exist. It may count as a decline, but is not called one. */
+  public static final String STRANGER =
+      "no site of this name has a certificate or an invitation, see `tributary certs list`";
+
   private static final int MAX_NAMES = 20;
   private static final int MAX_REASONS = 10;
 
@@ -73,7 +77,7 @@ public record Attendance(SortedMap<SiteName, Standing> sites, int needed, boolea
    * the job.
    */
   public String awaited() {
-    String named = reasons(kind -> kind != Kind.READY && kind != Kind.DECLINED);
+    String named = reasons(site -> site.kind() != Kind.READY && site.kind() != Kind.DECLINED);
     int unknown = needed - sites.size() + count(Kind.DECLINED);
     if (unknown > 0) {
       named +=
@@ -87,23 +91,25 @@ public record Attendance(SortedMap<SiteName, Standing> sites, int needed, boolea
 
   /** Says why the job ends without its sites, with the declines first. */
   public String failure() {
-    String others = reasons(kind -> kind != Kind.READY && kind != Kind.DECLINED);
+    String others = reasons(site -> site.kind() != Kind.READY && site.kind() != Kind.DECLINED);
     return "only %s of at least %s can take part".formatted(count(Kind.READY), needed)
         + declines()
         + (others.isEmpty() ? "" : ". Missing: " + others);
   }
 
   private String declines() {
-    return count(Kind.DECLINED) == 0
-        ? ""
-        : ". Declined by " + reasons(kind -> kind == Kind.DECLINED);
+    Standing stranger = new Standing(Kind.DECLINED, STRANGER);
+    String declined = reasons(site -> site.kind() == Kind.DECLINED && !site.equals(stranger));
+    String unknown = reasons(stranger::equals);
+    return (declined.isEmpty() ? "" : ". Declined by " + declined)
+        + (unknown.isEmpty() ? "" : ". Unknown: " + unknown);
   }
 
-  private String reasons(Predicate<Kind> wanted) {
+  private String reasons(Predicate<Standing> wanted) {
     SortedMap<String, String> reasons = new TreeMap<>();
     sites.forEach(
         (site, standing) -> {
-          if (wanted.test(standing.kind())) {
+          if (wanted.test(standing)) {
             reasons.put(site.value(), standing.reason());
           }
         });

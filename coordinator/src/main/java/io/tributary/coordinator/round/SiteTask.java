@@ -81,8 +81,7 @@ public record SiteTask(
 
   /** The task is given up, because it has stood still for so long. */
   SiteTask stalled(long pauseMillis) {
-    return with(
-        new SiteState.Late("no progress for " + pauseMillis + " ms while " + state.label()));
+    return with(new SiteState.Late("no progress for " + pauseMillis + " ms while " + activity()));
   }
 
   /** The task's end when its round closes without it. */
@@ -91,8 +90,8 @@ public record SiteTask(
       return this;
     }
     return lostAtMillis.isPresent()
-        ? with(new SiteState.Dropped("disconnected while " + state.label() + " when " + closing))
-        : with(new SiteState.Late("still " + state.label() + " when " + closing));
+        ? with(new SiteState.Dropped("disconnected while " + activity() + " when " + closing))
+        : with(new SiteState.Late("still " + activity() + " when " + closing));
   }
 
   /** Whether it may still bring a result: a dropped site can rejoin, or its upload was complete. */
@@ -129,5 +128,12 @@ public record SiteTask(
   /** Whether the site is not asked again in the round. */
   public boolean isExcluding() {
     return state instanceof SiteState.Refused && !isEjected();
+  }
+
+  private String activity() {
+    if (state instanceof SiteState.Offered) {
+      return "expected to answer";
+    }
+    return state instanceof SiteState.Accepted ? "getting ready" : state.label();
   }
 }

@@ -83,4 +83,15 @@ class DataCoverageTest {
     train(coverage, 10, Map.of("a", 100L));
     assertThat(coverage.shortfalls()).singleElement().asString().contains("update.max-weight");
   }
+
+  @Test
+  void stepsAreNotBlamedForWhatALostSiteLeftUnread() {
+    DataCoverage coverage = of("local: {steps: 25, batch-size: 4}");
+    train(coverage, 1, Map.of("lost", 200L, "b", 200L));
+    train(coverage, 9, Map.of("b", 200L));
+    assertThat(coverage.shortfalls())
+        .singleElement()
+        .asString()
+        .contains("About 100 of 400", "not every site trained");
+  }
 }

@@ -122,7 +122,8 @@ class JobRunnerTest {
         .contains("update has " + 4 * (values + 1) + " bytes but " + values);
     assertThat(sites.get("unwilling").reason()).isEqualTo("declined by the site: not at night");
     assertThat(sites.get("mute").state()).isEqualTo("late");
-    assertThat(sites.get("mute").reason()).contains("still offered", "deadline of 10000 ms");
+    assertThat(sites.get("mute").reason())
+        .contains("still expected to answer", "deadline of 10000 ms");
     RoundRecord.HeldOut heldOut = world.records().get(1).heldOut();
     assertThat(heldOut.exampleCount()).isEqualTo(500);
     assertThat(world.spool).isEmptyDirectory();

@@ -65,7 +65,7 @@ class StalledSiteTest {
         .extracting(TaskOutcome::getCode)
         .containsOnly(OutcomeCode.OUTCOME_CODE_LATE);
     assertThat(mute.outcomes.get(0).getReason())
-        .isEqualTo("no progress for 60000 ms while offered");
+        .isEqualTo("no progress for 60000 ms while expected to answer");
   }
 
   @Test
@@ -90,7 +90,8 @@ class StalledSiteTest {
         .singleElement()
         .satisfies(
             site ->
-                assertThat(site.reason()).matches("no progress for [67]\\d{4} ms while offered"));
+                assertThat(site.reason())
+                    .matches("no progress for [67]\\d{4} ms while expected to answer"));
   }
 
   @Test

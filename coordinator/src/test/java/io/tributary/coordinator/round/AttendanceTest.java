@@ -70,4 +70,13 @@ class AttendanceTest {
     assertThat(of(2, true, Kind.READY, Kind.DECLINED, Kind.AWAY).awaited())
         .isEqualTo("s2: AWAY. Declined by s1: DECLINED");
   }
+
+  @Test
+  void aSiteThatDoesNotExistIsNotSaidToDecline() {
+    Attendance typo = of(2, true, Kind.DECLINED);
+    typo.sites()
+        .put(new SiteName("wset"), new Attendance.Standing(Kind.DECLINED, Attendance.STRANGER));
+    assertThat(typo.failure())
+        .contains("Declined by s0: DECLINED. Unknown: wset: no site of this name");
+  }
 }

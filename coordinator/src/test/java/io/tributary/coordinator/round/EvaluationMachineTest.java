@@ -129,7 +129,7 @@ class EvaluationMachineTest {
     assertThat(state).isInstanceOf(Finished.class);
     assertThat(state.tasks().get(site(0)).state()).isEqualTo(new SiteState.Reported(LOSS));
     assertThat(state.tasks().get(site(1)).state())
-        .isEqualTo(new SiteState.Late("no progress for 600 ms while offered"));
+        .isEqualTo(new SiteState.Late("no progress for 600 ms while expected to answer"));
     assertThat(effects)
         .singleElement()
         .isInstanceOfSatisfying(

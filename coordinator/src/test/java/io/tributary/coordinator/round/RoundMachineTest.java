@@ -48,7 +48,7 @@ class RoundMachineTest {
         .satisfies(c -> assertThat(c.outcome()).isEqualTo(Outcome.LATE));
     assertThat(play.effects(Offer.class)).containsExactly(new Offer(others.first(), 1));
     assertThat(play.state.tasks().get(mute).state().reason())
-        .isEqualTo("no progress for 6000 ms while offered");
+        .isEqualTo("no progress for 6000 ms while expected to answer");
   }
 
   @Test
@@ -176,7 +176,7 @@ class RoundMachineTest {
     assertThat(play.state).isInstanceOf(Collecting.class);
     assertThat(play.after(1).state).isInstanceOf(Aggregating.class);
     assertThat(play.siteState(1).reason())
-        .contains("still offered", "deadline of 10000 ms passed with 1 update");
+        .contains("still expected to answer", "deadline of 10000 ms passed with 1 update");
   }
 
   @Test

@@ -73,7 +73,7 @@ record ModelCard(
                 escaped(name),
                 adapter ? "LoRA adapter" : "model",
                 code(architecture),
-                baseNote(),
+                missingWeightsNote() + baseNote(),
                 escaped(history.origin().text()),
                 history.jobs().stream().map(ModelCard::item).collect(Collectors.joining()),
                 (history.privacy().status() == ModelPrivacy.Status.UNKNOWN
@@ -153,7 +153,9 @@ record ModelCard(
                     ? "example"
                     : noisy && scored.sites() > 0 ? "records" : "predictions",
                 !noisy
-                    ? ""
+                    ? (scored.choseCheckpoint()
+                        ? " The same data chose this checkpoint as the best, so the scores may be optimistic."
+                        : "")
                     : scored.sites() == 0
                         ? " Epsilon does not cover that test set."
                         : " The loss has noise.")
@@ -270,6 +272,12 @@ record ModelCard(
   /** Loaded by its name, an adapter below this one would be replaced and not added to. */
   private boolean needsWholeBase() {
     return SourceFiles.packedIn(BaseFiles.locate(model.base())).has(SourceFiles.MERGED_ADAPTER);
+  }
+
+  private String missingWeightsNote() {
+    return adapter && !model.head().languageModel()
+        ? "\nWhile it loads the base, transformers may report weights of the head as `MISSING`. That is expected: the adapter brings them.\n"
+        : "";
   }
 
   private String baseNote() {

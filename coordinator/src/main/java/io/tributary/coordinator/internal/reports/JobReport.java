@@ -160,7 +160,7 @@ public final class JobReport {
     }
     sections.addAll(JobFigures.calibration(kept));
     JobViews views = new JobViews(ledger, home, JobRow::shownState);
-    sections.addAll(JobFigures.notes(views.notes(row, () -> history)));
+    sections.addAll(JobFigures.notes(views.notesWithCheckpoint(row, () -> history)));
     sections.addAll(JobFigures.contributors(job, views.contributors(row, history)));
     sections.add(0, new Sheet.Head(job.name(), state(figures), List.of(), results));
     sections.addAll(ModelFacts.of(new JobHistories(ledger, home), row));

@@ -3,6 +3,7 @@ package io.tributary.coordinator.internal.scheduling;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.ledger.Ledger;
+import io.tributary.coordinator.round.Attendance;
 import io.tributary.coordinator.store.EjectedSites;
 import java.time.Instant;
 import java.util.HashMap;
@@ -25,8 +26,7 @@ public final class Membership {
     SERVING
   }
 
-  static final String STRANGER =
-      "no site of this name has a certificate or an invitation, see `tributary certs list`";
+  static final String STRANGER = Attendance.STRANGER;
 
   private final Ledger ledger;
   private final EjectedSites ejected;

@@ -7,7 +7,6 @@ import io.tributary.common.history.HistoryFile;
 import io.tributary.common.history.ModelHistory;
 import io.tributary.common.history.Origin;
 import io.tributary.common.history.TrainingJob;
-import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
 import io.tributary.common.model.BaseModel;
 import io.tributary.coordinator.job.JobRounds;
@@ -173,7 +172,7 @@ public final class JobHistories {
                 sites.size(), Collections.frequency(sites.values(), rounds), sites),
             own.map(RoundRecord::heldOut)
                 .filter(scored -> scored.loss() != null)
-                .map(scored -> evaluation(job.spec(), scored))
+                .map(scored -> evaluation(job, scored))
                 .orElse(null));
   }
 
@@ -183,7 +182,7 @@ public final class JobHistories {
         .map(upload -> upload.site().value());
   }
 
-  private static TrainingJob.Evaluation evaluation(JobSpec job, RoundRecord.HeldOut scored) {
+  private static TrainingJob.Evaluation evaluation(JobRow job, RoundRecord.HeldOut scored) {
     Map<String, Double> values = new LinkedHashMap<>();
     values.put("loss", scored.loss());
     Scores scores = scored.scores();
@@ -202,6 +201,9 @@ public final class JobHistories {
     values.values().removeIf(value -> value == null || !Double.isFinite(value));
     long sites = scored.sites().stream().filter(site -> site.loss() != null).count();
     return new TrainingJob.Evaluation(
-        job.evaluatesOnTest() ? 0 : (int) sites, scored.exampleCount(), values);
+        job.spec().evaluatesOnTest() ? 0 : (int) sites,
+        scored.exampleCount(),
+        values,
+        JobViews.keepsBest(job));
   }
 }

@@ -36,6 +36,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -57,6 +58,8 @@ public final class JobViews {
   private final Map<String, JobSites> endedSites = new ConcurrentHashMap<>();
   private final Map<String, List<String>> endedNotes = new ConcurrentHashMap<>();
   private final Map<String, SiteShares> shares = Collections.synchronizedMap(new NewestMap<>(64));
+  private final Map<String, List<String>> checkpointNotes =
+      Collections.synchronizedMap(new NewestMap<>(64));
   private List<JobView> listed; // null: to be read
 
   /**
@@ -121,17 +124,50 @@ public final class JobViews {
   /** Adds the notes and contributors to a job's view and status. */
   public JobDetails details(JobRow row, JobView view, JobStatus status) {
     return new JobDetails(
-        view, status, notes(row, status::history), contributors(row, status.history()));
+        view,
+        status,
+        notesWithCheckpoint(row, status::history),
+        contributors(row, status.history()));
   }
 
-  /** Returns each site's part in all rounds of a job, given its newest records. */
+  /** Returns {@link #notes} after those on the kept checkpoint, which a summary names by itself. */
+  public List<String> notesWithCheckpoint(JobRow row, Supplier<List<RoundRecord>> recent) {
+    String best = keepsBest(row) ? keptDigest(row, ledger.head(row.runId())) : null;
+    List<String> checkpoint =
+        best == null
+            ? List.of()
+            : checkpointNotes.computeIfAbsent(
+                row.runId() + " " + best,
+                any -> new BestRound(row.spec(), records(ledger, row)).notesOn(best));
+    return Stream.concat(checkpoint.stream(), notes(row, recent).stream()).toList();
+  }
+
+  /** Returns each site's part in a job's model, given the job's newest records. */
   public List<JobDetails.Contributor> contributors(JobRow row, List<RoundRecord> recent) {
-    return recent.isEmpty()
-        ? List.of()
-        : shares
-            .computeIfAbsent(
-                row.runId(), any -> new SiteShares(ledger, row, from -> records(ledger, row, from)))
-            .upTo(recent.get(recent.size() - 1));
+    if (recent.isEmpty()) {
+      return List.of();
+    }
+    String best = keepsBest(row) ? keptDigest(row, ledger.head(row.runId())) : null;
+    IntFunction<List<RoundRecord>> recordsFrom =
+        best == null
+            ? from -> records(ledger, row, from)
+            : from -> recordsUntil(row, best).stream().skip(from).toList();
+    return shares
+        .computeIfAbsent(row.runId() + " " + best, any -> new SiteShares(ledger, row, recordsFrom))
+        .upTo(recent.get(recent.size() - 1));
+  }
+
+  /** Leaves out the records after a checkpoint's. The newest checkpoint may have none yet. */
+  private List<RoundRecord> recordsUntil(JobRow row, String digest) {
+    List<RoundRecord> all = records(ledger, row);
+    int own = all.stream().map(RoundRecord::modelDigest).toList().lastIndexOf(digest);
+    return own < 0 ? all : all.subList(0, own + 1);
+  }
+
+  /** Whether a job now gives its best checkpoint in place of its newest. */
+  static boolean keepsBest(JobRow row) {
+    return row.spec().keep() == JobSpec.Keep.BEST
+        && (row.state() == JobState.COMPLETED || row.state() == JobState.STOPPED);
   }
 
   /**
@@ -191,9 +227,7 @@ public final class JobViews {
   String keptDigest(JobRow row, Optional<ModelRow> head) {
     String newest = head.map(ModelRow::digest).orElse(null);
     boolean completed = row.state() == JobState.COMPLETED;
-    if (newest == null
-        || row.spec().keep() != JobSpec.Keep.BEST
-        || !(completed || row.state() == JobState.STOPPED)) {
+    if (newest == null || !keepsBest(row)) {
       return newest;
     }
     if (bestDigests.size() > MAX_LISTED) {

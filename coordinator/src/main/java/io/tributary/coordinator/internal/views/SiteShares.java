@@ -126,7 +126,7 @@ public final class SiteShares {
     return whyWithheld(job)
         .map(why -> "No share of the weight is given: " + why + ".")
         .orElse(
-            "A site's share is its part of each round's total weight, after all cuts, averaged over the rounds."
+            "A site's share is its part of each round's total weight, after all cuts, averaged over the rounds that are in the model."
                 + (Exchanges.areIn(job) ? " It does not cover the solved head." : ""));
   }
 
