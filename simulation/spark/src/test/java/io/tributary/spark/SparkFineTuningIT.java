@@ -35,10 +35,6 @@ class SparkFineTuningIT {
             .redirectOutput(log.toFile());
     builder.environment().put("SPARK_LOCAL_IP", "127.0.0.1");
     builder.environment().put("TRIBUTARY_CACHE", directory.resolve("cache").toString());
-    if (!program.equals(TRIBUTARY)) {
-      // Spark's processes end before the optimizing compiler has paid off.
-      builder.environment().put("JAVA_TOOL_OPTIONS", "-XX:TieredStopAtLevel=1");
-    }
     Process process = builder.start();
     try {
       assertThat(process.waitFor()).as("%s", Files.readString(log)).isZero();
