@@ -62,11 +62,14 @@ public record ModelPrivacy(
     BigDecimal delta = BigDecimal.ZERO;
     Set<String> settings = new LinkedHashSet<>();
     DpSgd before = null;
+    boolean restored = false;
     for (TrainingJob job : jobs) {
       DpSgd promise = Objects.requireNonNull(job.dpSgd());
       if (before == null || !before.covers(job.run(), promise)) {
         epsilon = epsilon.add(BigDecimal.valueOf(promise.epsilon()));
         delta = delta.add(BigDecimal.valueOf(promise.delta()));
+      } else {
+        restored = true;
       }
       settings.addAll(promise.dataSettings());
       before = promise;
@@ -76,6 +79,9 @@ public record ModelPrivacy(
             + DpSgd.text(epsilon.doubleValue(), delta.doubleValue())
             + " for each record"
             + (jobs.size() > 1 ? ", over its " + jobs.size() + " jobs together." : ".")
+            + (restored
+                ? " The job after a restore adds nothing, because it used what the stopped job had left. That holds if each site still had as many records."
+                : "")
             + (origin.kind() == Origin.Kind.OUTSIDE
                 ? " Epsilon does not cover the initial weights, which came from outside."
                 : "")

@@ -86,6 +86,8 @@ class ModelHistoryTest {
     ModelHistory lost =
         SCRATCH.then(noisy("a", 40, 3, 1e-5).with(new DpSgd.Interruption(30, "b.00000000")));
     assertThat(lost.then(noisy("b", 10, left, 1e-5)).privacy().epsilon()).isEqualTo(3);
+    assertThat(lost.then(noisy("b", 10, left, 1e-5)).privacy().statement())
+        .contains("if each site still had as many records");
     for (TrainingJob other :
         List.of(
             noisy("c", 10, left, 1e-5),
