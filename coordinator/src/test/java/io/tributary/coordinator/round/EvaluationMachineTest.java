@@ -225,7 +225,7 @@ class EvaluationMachineTest {
     };
   }
 
-  /** Of three sites, some report, and the others still work at the deadline. */
+  /** Some of three sites report, and the others still work at the deadline. */
   private static EvaluationState atDeadline(Overtime overtime, int reports, long totalSteps) {
     EvaluationMachine patient =
         new EvaluationMachine(

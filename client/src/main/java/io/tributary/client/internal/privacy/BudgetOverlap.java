@@ -27,7 +27,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class BudgetOverlap {
-  /** Of each person and each image, ascending and distinct. */
+  /** The hashes of the persons and images, ascending and distinct. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   private record Hashes(long[] persons, long[] images) {
     static Hashes of(SiteData data) {
