@@ -222,7 +222,7 @@ final class JobTexts {
         .or(() -> records.stream().reduce((earlier, later) -> later));
   }
 
-  /** Whose data the loss stands on: how many of the job's sites. */
+  /** Says how many of the job's sites reported the validation loss. */
   private static String answered(ScoredSites sites) {
     return sites.covered().size() + "/" + sites.total();
   }
