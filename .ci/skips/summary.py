@@ -53,7 +53,7 @@ def is_allowed(skip: Outcome, allowed: list[tuple[str, str]]) -> bool:
 
 
 def print_slowest(millis: Counter[str]) -> None:
-    print("The slowest test classes, each beside others:")
+    print("The test classes with the most processor time:")
     for name, total in millis.most_common(SLOWEST_SHOWN):
         print(f"{total // 1000:6} s  {name}")
 
