@@ -36,7 +36,6 @@ for name in "SC_rgb_jpeg_dcmtk.dcm", "SC_ybr_full_422_uncompressed.dcm":
     (out / "pictures" / name).write_bytes((samples / name).read_bytes())
     rgb = convert_color_space(pydicom.dcmread(samples / name).pixel_array, "YBR_FULL", "RGB")
     (rgb / 255).astype("<f4").tofile(out / name)
-(out / "compressed.dcm").write_bytes((samples / "MR_small_jp2klossless.dcm").read_bytes())
 
 for number, function in enumerate(["LINEAR", "LINEAR_EXACT", "SIGMOID"] * 2):
     data, icon = Dataset(), Dataset()

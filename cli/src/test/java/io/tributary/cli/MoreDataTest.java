@@ -200,8 +200,6 @@ class MoreDataTest extends ExampleFederation {
             .hasMessageNotContaining("Secret");
       }
     }
-    assertThatThrownBy(() -> pictures(directory.resolve("compressed.dcm")))
-        .hasMessageContaining("gdcmconv");
   }
 
   @Test

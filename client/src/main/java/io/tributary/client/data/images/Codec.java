@@ -9,8 +9,11 @@ import java.awt.image.BufferedImage;
 import java.awt.image.Raster;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import javax.imageio.ImageReader;
 import javax.imageio.spi.IIORegistry;
 import javax.imageio.spi.ImageReaderSpi;
@@ -24,6 +27,13 @@ enum Codec {
   BMP,
   TIFF,
   WEBP;
+
+  /** libjpeg gives only its first warning, so bytes before an earlier marker could hide damage. */
+  private static final Pattern LEFT_BEFORE_END =
+      Pattern.compile("Corrupt JPEG data: (\\d+) extraneous bytes before marker 0xd9");
+
+  private static final Pattern IGNORED_PROFILE =
+      Pattern.compile("(?s)Ignoring .*ICC .*|Embedded ICC .*Ignoring profile\\.");
 
   private interface Reading<T> {
     T from(ImageReader reader) throws IOException;
@@ -56,12 +66,12 @@ enum Codec {
     ImageReader reader = reader();
     try (MemoryCacheImageInputStream in =
         new MemoryCacheImageInputStream(new ByteArrayInputStream(file))) {
-      List<String> damage = new ArrayList<>(); // of a JPEG that is cut, the reader only warns
-      reader.addIIOReadWarningListener((any, warning) -> damage.add(warning));
+      Set<String> warnings = new LinkedHashSet<>(); // of a JPEG that is cut, the reader only warns
+      reader.addIIOReadWarningListener((any, warning) -> warnings.add(warning));
       reader.setInput(in, this != TIFF && this != WEBP && this != BMP, true);
       T read = reading.from(reader);
-      if (!damage.isEmpty()) {
-        throw new IOException(damage.get(0));
+      for (String warning : warnings) {
+        require(isHarmless(warning, file), warning);
       }
       return read;
     } catch (IndexOutOfBoundsException e) {
@@ -69,6 +79,18 @@ enum Codec {
     } finally {
       reader.dispose();
     }
+  }
+
+  /** The readers also warn of some files whose pixels are all there. */
+  private boolean isHarmless(String warning, byte[] file) throws IOException {
+    Matcher left = LEFT_BEFORE_END.matcher(warning);
+    if (this == JPEG && left.matches()) {
+      return new JpegHeader(file).endsInPadding(Long.parseLong(left.group(1)));
+    } else if (this == TIFF && warning.startsWith("strip/tileByteCount < required")) {
+      require(TiffStrips.areWhole(file), "a strip or tile in it is cut short");
+      return true;
+    }
+    return this == TIFF && IGNORED_PROFILE.matcher(warning).matches();
   }
 
   private ImageReader reader() throws IOException {

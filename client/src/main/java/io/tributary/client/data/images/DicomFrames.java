@@ -54,7 +54,7 @@ final class DicomFrames {
     samples = data.whole(SAMPLES);
     bits = data.whole(ALLOCATED);
     count = (int) data.number(FRAMES, 1);
-    ycbcr = data.text(PHOTOMETRIC).startsWith("YBR");
+    ycbcr = data.text(PHOTOMETRIC).startsWith("YBR_FULL"); // JPEG 2000 undoes RCT and ICT itself
     require(count >= 1 && count <= MAX_FRAMES, "it has no frame, or more than " + MAX_FRAMES);
     require(
         Set.of(1, 8, 16, 32).contains(bits)
@@ -63,9 +63,7 @@ final class DicomFrames {
         "its pixels have neither 1, 8, 16 nor 32 bits");
     ImageLimits.requireRoom(width, height, samples, (bits + 7) / 8);
     for (ByteBuffer fragment : data.fragments.stream().skip(1).toList()) {
-      if (compressed.isEmpty()
-          || syntax == TransferSyntax.RLE
-          || (fragment.limit() >= 2 && fragment.slice().getChar() == JpegHeader.START)) {
+      if (compressed.isEmpty() || syntax == TransferSyntax.RLE || Codestream.begins(fragment)) {
         compressed.add(new ArrayList<>());
       }
       compressed.get(compressed.size() - 1).add(fragment);
@@ -75,7 +73,8 @@ final class DicomFrames {
 
   Frame frame(int index) throws IOException {
     return switch (syntax) {
-      case JPEG -> jpeg(compressed.get(index));
+      case JPEG -> jpeg(joined(index));
+      case JPEG_LS, JPEG_2000 -> new Frame(throughGdcm(index), ycbcr);
       case RLE -> new Frame(stored(runs(compressed.get(index).get(0))), ycbcr);
       case LITTLE_ENDIAN, BIG_ENDIAN, DEFLATED -> new Frame(stored(uncompressed(index)), ycbcr);
     };
@@ -83,7 +82,6 @@ final class DicomFrames {
 
   /** Takes the stored bits out of the allocated ones. */
   private IntToDoubleFunction stored(IntUnaryOperator cell) {
-    int spare = Integer.SIZE - data.whole(STORED);
     int below = data.whole(HIGH_BIT) + 1 - data.whole(STORED);
     // Writers also state a high bit that they do not keep to.
     boolean raised =
@@ -92,7 +90,13 @@ final class DicomFrames {
             && IntStream.range(0, width * height * samples)
                 .map(cell)
                 .allMatch(value -> Integer.numberOfTrailingZeros(value) >= below);
-    int above = raised ? spare - below : spare;
+    return number(cell, data.whole(STORED), raised ? below : 0);
+  }
+
+  /** The number that has so many bits of a cell, above so many others. */
+  private IntToDoubleFunction number(IntUnaryOperator cell, int used, int below) {
+    int spare = Integer.SIZE - used;
+    int above = spare - below;
     return data.whole(SIGNED) == 1
         ? i -> (cell.applyAsInt(i) << above) >> spare
         : i -> (double) Integer.toUnsignedLong((cell.applyAsInt(i) << above) >>> spare);
@@ -107,16 +111,24 @@ final class DicomFrames {
             && area % 2 == 0
             && pixels.limit() * 8L < 3L * area * count * bits;
     long cells = (long) area * (halved ? 2 : samples);
+    long needed = (cells * count * bits + 7) / 8;
+    require(pixels.limit() >= needed, MISFIT);
+    // Spare bytes are allowed (PS3.5 8.1.1), but much spare data means that the stated size is
+    // wrong.
     require(
-        (pixels.limit() + 1) / 2 == (cells * count * bits + 15) / 16
-            && pixels.limit() * 8L >= cells * count * bits,
-        MISFIT);
+        pixels.limit() - needed <= (height > 1 ? (cells / height * bits + 7) / 8 : 1)
+            || isZeroFrom(pixels, (int) needed),
+        "it has more pixels than its rows, columns and frames state");
     boolean planes = data.whole(PLANAR) == 1;
     IntUnaryOperator place =
         halved
             ? i -> i / 6 * 4 + (i % 3 == 0 ? i / 3 % 2 : 1 + i % 3)
             : i -> planes ? i % samples * area + i / samples : i;
     return i -> cell(pixels, bits, cells * index + place.applyAsInt(i));
+  }
+
+  private static boolean isZeroFrom(ByteBuffer bytes, int first) {
+    return IntStream.range(first, bytes.limit()).allMatch(at -> bytes.get(at) == 0);
   }
 
   /** One of a row of numbers. Those smaller than a word fill it from its low end. */
@@ -161,17 +173,47 @@ final class DicomFrames {
       }
       at += length;
     }
-    require(segment.remaining() < 4, MISFIT); // padding
+    require(segment.remaining() < 4 || isZeroFrom(segment, segment.position()), MISFIT); // padding
   }
 
-  private Frame jpeg(List<ByteBuffer> fragments) throws IOException {
+  private byte[] joined(int index) {
+    List<ByteBuffer> fragments = compressed.get(index);
     ByteBuffer joined = ByteBuffer.allocate(fragments.stream().mapToInt(ByteBuffer::limit).sum());
     fragments.forEach(fragment -> joined.put(fragment.slice()));
-    JpegHeader header = new JpegHeader(joined.array());
+    return joined.array();
+  }
+
+  private IntToDoubleFunction throughGdcm(int index) throws IOException {
+    Gdcm.INSTALLED.program(syntax); // its absence is told before any other fault
+    List<Codestream> parts = Codestream.of(syntax, joined(index));
+    Codestream stream = parts.get(0);
+    require(
+        stream.width() == width
+            && stream.height() == height
+            && stream.channels() * parts.size() == samples
+            && stream.allocated() <= Math.max(8, bits),
+        MISFIT);
+    ByteBuffer[] values = new ByteBuffer[parts.size()];
+    for (int i = 0; i < values.length; i++) {
+      values[i] = Gdcm.INSTALLED.decode(parts.get(i));
+    }
+    boolean signed = data.whole(SIGNED) == 1;
+    // A lossy value may exceed the stored bits. They count only to find a sign that the stream
+    // lacks.
+    int used =
+        signed && !stream.signed()
+            ? Math.min(stream.precision(), data.whole(STORED))
+            : stream.precision();
+    return number(
+        i -> cell(values[i % values.length], stream.allocated(), i / values.length), used, 0);
+  }
+
+  private Frame jpeg(byte[] stream) throws IOException {
+    JpegHeader header = new JpegHeader(stream);
     require(
         header.width() == width && header.height() == height && header.channels() == samples,
         MISFIT);
-    Raster raster = header.codec().raster(joined.array());
+    Raster raster = header.codec().raster(stream);
     return new Frame(
         stored(i -> raster.getSample(i / samples % width, i / samples / width, i % samples)),
         header.isYcbcr(ycbcr));

@@ -19,11 +19,11 @@ import java.util.zip.InflaterInputStream;
 /** Parses a DICOM file up to its pixels (PS3.10), and steps over all but a {@link DicomTag}. */
 final class DicomParser {
   static final int HEAD_BYTES = 132;
-  private static final int UNDEFINED = -1;
+  static final int UNDEFINED = -1;
   private static final int MAX_DEPTH = 64;
-  private static final int ITEM = 0xfffee000;
+  static final int ITEM = 0xfffee000;
   private static final int ITEM_END = 0xfffee00d;
-  private static final int SEQUENCE_END = 0xfffee0dd;
+  static final int SEQUENCE_END = 0xfffee0dd;
   private static final int HEAP_BYTES_AN_ITEM = 512;
   private static final Set<String> LONG =
       Set.of("OB", "OD", "OF", "OL", "OV", "OW", "SQ", "SV", "UC", "UN", "UR", "UT", "UV");

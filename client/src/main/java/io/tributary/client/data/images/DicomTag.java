@@ -4,9 +4,11 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The only DICOM elements that are kept: those that describe pixels. */
+/** The only DICOM elements that are kept: those that describe pixels, and the patient's ID. */
 enum DicomTag {
   SYNTAX(0x00020010),
+  PATIENT(0x00100020),
+  PATIENT_ISSUER(0x00100021),
   SAMPLES(0x00280002),
   PHOTOMETRIC(0x00280004),
   PLANAR(0x00280006),
@@ -17,6 +19,8 @@ enum DicomTag {
   STORED(0x00280101),
   HIGH_BIT(0x00280102),
   SIGNED(0x00280103),
+  PADDING(0x00280120),
+  PADDING_LIMIT(0x00280121),
   CENTRE(0x00281050),
   WIDTH(0x00281051),
   INTERCEPT(0x00281052),

@@ -16,6 +16,7 @@ public final class ImageFiles {
   private static final Logger LOG = LoggerFactory.getLogger(ImageFiles.class);
   private static final Pattern IMAGE =
       Pattern.compile("(?is).*\\.(png|jpe?g|jfif|tiff?|bmp|webp|dcm|dicom)");
+  private static final Pattern VOLUME = Pattern.compile("(?is).*\\.nii(\\.gz)?");
   private static final Pattern SIDECAR =
       Pattern.compile("(?is)dicomdir|picasa\\.ini|.*(\\.(xmp|aae)|zone\\.identifier|encryptable)");
   private static final Pattern DOCUMENT =
@@ -24,8 +25,13 @@ public final class ImageFiles {
 
   private ImageFiles() {}
 
+  /** A volume counts, so that it is refused as one and not read as a text. */
   public static boolean isNamedAsImage(String name) {
-    return IMAGE.matcher(name).matches();
+    return IMAGE.matcher(name).matches() || isNamedAsVolume(name);
+  }
+
+  public static boolean isNamedAsVolume(String name) {
+    return VOLUME.matcher(name).matches();
   }
 
   /** Whether it is named as an image is, or is DICOM, whose files often have no ending. */

@@ -17,9 +17,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.ObjIntConsumer;
 import java.util.stream.IntStream;
 import java.util.zip.CRC32;
+import org.jspecify.annotations.Nullable;
 
 /** Decodes an image file by its content. */
 public final class Images {
@@ -51,8 +53,11 @@ public final class Images {
     decode(bytes(file), frames);
   }
 
-  /** A file's content, unless it is too large for an image. */
+  /** A file's content, unless it is a volume, or too large for an image. */
   public static byte[] bytes(Path file) throws IOException {
+    require(
+        !ImageFiles.isNamedAsVolume(file.toString()),
+        "it is NIfTI, and volumes are not supported; save its slices as PNG or DICOM");
     if (Files.size(file) > ImageLimits.maxBytes()) {
       throw ImageLimits.tooLarge("it has");
     }
@@ -61,8 +66,14 @@ public final class Images {
 
   /** One frame, counted from 1. The others are not decoded. */
   public static Pixels frame(byte[] file, int frame) throws IOException {
+    return frame(file, frame, null);
+  }
+
+  /** The same, with a window for grey DICOM in place of the file's own, unless it is null. */
+  public static Pixels frame(byte[] file, int frame, @Nullable DicomWindow window)
+      throws IOException {
     if (DicomParser.accepts(file)) {
-      return Dicom.frame(file, frame - 1);
+      return Dicom.frame(file, frame - 1, window);
     }
     List<Pixels> only = new ArrayList<>();
     decode(file, (pixels, any) -> only.add(pixels));
@@ -82,12 +93,23 @@ public final class Images {
     }
   }
 
-  /** The same of a file's content. */
+  /** The patient of a DICOM file that states a Patient ID. No pixel is decoded. */
+  public static Optional<PatientId> patient(byte[] file) throws IOException {
+    return DicomParser.accepts(file) ? Dicom.patient(file) : Optional.empty();
+  }
+
+  /** Gives each frame of a file's content with its number, from 1. */
   public static void decode(byte[] file, ObjIntConsumer<Pixels> frames) throws IOException {
+    decode(file, null, frames);
+  }
+
+  /** The same, with a window for grey DICOM in place of the file's own, unless it is null. */
+  public static void decode(
+      byte[] file, @Nullable DicomWindow window, ObjIntConsumer<Pixels> frames) throws IOException {
     int magic = file.length < 2 ? 0 : ByteBuffer.wrap(file).getChar();
     String start = new String(file, 0, Math.min(file.length, 16), StandardCharsets.ISO_8859_1);
     if (DicomParser.accepts(file)) {
-      Dicom.read(file, frames);
+      Dicom.read(file, window, frames);
     } else if (magic == PNG) {
       frames.accept(checkPng(ByteBuffer.wrap(file)).shown(pixels(Codec.PNG.image(file))), 1);
     } else if (magic == JpegHeader.START) {

@@ -10,21 +10,24 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.IntStream;
 
 /** What the segments before a JPEG's first scan say. */
 final class JpegHeader {
   static final int START = 0xffd8;
-  private static final int END = 0xffd9;
-  private static final int SCAN = 0xda;
+  static final int END = 0xffd9;
+  static final int SCAN = 0xda;
   private static final int LOSSLESS = 0xc3;
+  private static final int READ_AHEAD_BYTES = 16;
   private static final int JFIF = 0x4a464946;
   private static final int ICC = 0x4943435f;
   private static final int ADOBE = 0x41646f62;
 
   private final Map<Integer, ByteBuffer> applications = new HashMap<>();
   private final List<ByteBuffer> profiles = new ArrayList<>();
+  private final ByteBuffer scans;
   private ByteBuffer frame;
   private int process;
 
@@ -45,13 +48,36 @@ final class JpegHeader {
     require(process == LOSSLESS || frame.get(0) == 8, "it is lossy JPEG with 12 bits");
     require(channels() <= 3, "its colours are CMYK");
     ImageLimits.requireRoom(width(), height(), channels(), process == LOSSLESS ? 6 : 1);
-    if (process == LOSSLESS
-        && IntStream.range(in.position(), file.length - 1).noneMatch(at -> in.getChar(at) == END)) {
+    scans = in.slice();
+    if (process == LOSSLESS && end().isEmpty()) {
       throw new EOFException();
     }
   }
 
-  private static int marker(ByteBuffer in) {
+  private OptionalInt end() {
+    return IntStream.range(0, scans.limit() - 1).filter(at -> scans.getChar(at) == END).findFirst();
+  }
+
+  /**
+   * Whether the bytes that the decoder left before the end marker are padding: one byte, repeated.
+   * Other bytes are left when damage has put the decoder out of step. And a far longer run than was
+   * left has been decoded in place of lost data.
+   */
+  boolean endsInPadding(long leftBytes) {
+    int last = end().orElse(0) - 1;
+    while (last > 0 && scans.get(last) == (byte) 0xff) { // these belong to the marker
+      last--;
+    }
+    int run = 0;
+    while (run <= last && scans.get(last - run) == scans.get(last)) {
+      run++;
+    }
+    return run >= leftBytes
+        && run <= leftBytes + READ_AHEAD_BYTES
+        && (scans.get(last) == 0 || run > 2);
+  }
+
+  static int marker(ByteBuffer in) {
     int before = 0;
     int next = 0;
     while (before != 0xff || next == 0xff) {

@@ -10,8 +10,11 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -77,7 +80,7 @@ class ImagesTest {
   }
 
   /** Frames of three signed grey pixels. */
-  private static byte[] dicom(byte[] more, int... pixels) {
+  static byte[] dicom(byte[] more, int... pixels) {
     return join(
         head(""),
         text(0x00100010, "Secret"),
@@ -139,10 +142,130 @@ class ImagesTest {
   }
 
   @Test
+  void shouldPutAStatedWindowInPlaceOfTheFilesOwnAfterTheRescale() throws IOException {
+    Pixels second = Images.frame(enhanced(), 2, new DicomWindow(35.5, 5));
+    assertThat(IntStream.range(0, 3).mapToDouble(second.values())).containsExactly(0.25, 0.5, 0.75);
+  }
+
+  @Test
+  void shouldLeavePaddingOutOfTheRangeAndShowItBlack() throws IOException {
+    byte[] padding = element(0x00280120, words(-2000));
+    assertThat(levels(dicom(padding, -2000, 10, 14), 4)).isEqualTo("0 0 4");
+    assertThat(levels(dicom(join(padding, text(0x00280004, "MONOCHROME1 ")), -2000, 10, 14), 4))
+        .isEqualTo("0 4 0");
+    byte[] unsigned = join(element(0x00280101, words(16)), element(0x00280103, words(0)));
+    byte[] range = join(element(0x00280120, words(65_535)), element(0x00280121, words(60_000)));
+    assertThat(levels(dicom(join(unsigned, range), 60_001, 10, 14, 59_999, 60_000, 0), 4))
+        .isEqualTo("0 0 4 4 0 0");
+    byte[] window = join(text(0x00281050, "10"), text(0x00281051, "2 "), text(0x00281052, "10"));
+    assertThat(levels(dicom(join(element(0x00280120, words(7)), window), 7, 17, -3), 1))
+        .isEqualTo("0 1 0");
+  }
+
+  @Test
+  void shouldSayWhyAnImageIsBlank() throws IOException {
+    byte[] window = join(text(0x00281050, "40"), text(0x00281051, "80"));
+    byte[] padding = element(0x00280120, words(-9));
+    assertThat(decode(dicom(join(padding, window), -9, 500, 600, 7, 7, 7, -9, -9, -9, 1, 2, 500)))
+        .extracting(frame -> frame.whyBlank().orElse(""))
+        .containsExactly(
+            "it is blank: its own window (centre 40, width 80) shows all its pixels as white",
+            "it is blank: all its pixels have one value",
+            "it is blank: all its pixels are padding",
+            "");
+    assertThat(Images.frame(enhanced(), 1, new DicomWindow(600, 100)).whyBlank())
+        .contains(
+            "it is blank: the stated window (centre 600, width 100) shows all its pixels as black");
+    assertThat(new Pixels(2, 2, 3, false, i -> i % 3 / 2.0).whyBlank()).isPresent();
+    assertThat(new Pixels(2, 2, 3, false, i -> i / 11).whyBlank()).isEmpty();
+  }
+
+  private static Optional<PatientId> patient(String id, String issuer) throws IOException {
+    return Images.patient(
+        dicom(
+            join(
+                element(0x00100020, id.getBytes(StandardCharsets.UTF_8)), text(0x00100021, issuer)),
+            1,
+            2,
+            3));
+  }
+
+  @Test
+  void shouldTellPatientsApartWithoutKeepingTheirIds() throws IOException {
+    assertThat(patient("X17 ", "")).isPresent().isEqualTo(patient(" X17\0\0", "  "));
+    assertThat(List.of(patient("X17", "A"), patient("X17", "B"), patient("X1", "7A")))
+        .doesNotHaveDuplicates();
+    assertThat(patient("é1", "")).isNotEqualTo(patient("è1", ""));
+    assertThat(patient("X17", "") + patient("X17", "").orElseThrow().key()).doesNotContain("X17");
+    assertThat(patient("  ", "A")).isEmpty();
+    assertThat(Images.patient(dicom(sequence(0x00101002, text(0x00100020, "X2")), 1, 2, 3)))
+        .isEmpty();
+  }
+
+  @Test
+  void shouldAllowSpareBytesButNeitherMissingPixelsNorUnstatedOnes() throws IOException {
+    byte[] twoRows = join(text(0x00280008, "1 "), element(0x00280010, words(2)));
+    assertThat(levels(dicom(twoRows, 0, 1, 2, 3, 4, 5, 99), 5)).isEqualTo("0 1 2 3 4 5");
+    assertThat(levels(dicom(twoRows, Arrays.copyOf(new int[] {0, 1, 2, 3, 4, 5}, 99)), 5))
+        .isEqualTo("0 1 2 3 4 5");
+    assertThatThrownBy(() -> decode(dicom(twoRows, 0, 1, 2, 3, 4)))
+        .hasMessageContaining("do not fill");
+    assertThatThrownBy(() -> decode(dicom(twoRows, IntStream.range(0, 12).toArray())))
+        .hasMessageContaining("more pixels than");
+  }
+
+  private static byte[] encapsulated(String syntax, byte[] frame) {
+    return join(
+        head(syntax),
+        element(0x00280002, words(1)),
+        text(0x00280004, "MONOCHROME2 "),
+        element(0x00280010, words(24)),
+        element(0x00280011, words(24)),
+        element(0x00280100, words(8)),
+        element(0x00280101, words(8)),
+        words(0x7fe0, 0x0010, -1, -1),
+        element(0xfffee000),
+        element(0xfffee000, frame),
+        element(0xfffee0dd));
+  }
+
+  @Test
+  void shouldReadAPaddedJpegInsideDicomButNoCutOne() throws IOException {
+    byte[] jpeg = CodecTest.jpeg(new Random(1));
+    assertThat(levels(encapsulated(".4.50", CodecTest.withEnd(jpeg, 0, new byte[40])), 255))
+        .isEqualTo(levels(encapsulated(".4.50", jpeg), 255));
+    assertThatThrownBy(
+            () -> decode(encapsulated(".4.50", CodecTest.withEnd(jpeg, 100, new byte[900]))))
+        .isInstanceOf(IOException.class);
+  }
+
+  @Property(seed = "58", tries = 300)
+  void shouldRefuseAChangedCodestreamOfAnotherSize(@ForAll long seed) throws IOException {
+    Random random = new Random(seed);
+    boolean jpegLs = random.nextBoolean();
+    TransferSyntax syntax = jpegLs ? TransferSyntax.JPEG_LS : TransferSyntax.JPEG_2000;
+    byte[] stream =
+        HexFormat.of()
+            .parseHex(
+                jpegLs
+                    ? "ffd8fff7000b080005000701011100ffda0008010100000000abffd9"
+                    : "ff4fff51002900000000000700000005" + "00".repeat(24) + "0001070101ffd9");
+    assertThat(Codestream.of(syntax, stream))
+        .extracting(part -> List.of(part.width(), part.height(), part.precision()))
+        .containsExactly(List.of(7, 5, 8));
+    stream[random.nextInt(stream.length)] = (byte) random.nextInt();
+    // The frame's size does not fit the file's, so no program is needed.
+    assertThatThrownBy(() -> decode(encapsulated(jpegLs ? ".4.80" : ".4.90", stream)))
+        .isInstanceOf(IOException.class)
+        .hasNoCause();
+  }
+
+  @Test
   void shouldRefuseByNameWhatItCannotDecode() {
-    assertThatThrownBy(() -> decode(join(head(".4.90"), words(8))))
-        .hasMessageContaining("JPEG 2000");
-    assertThatThrownBy(() -> decode(join(head(".4.80"), words(8)))).hasMessageContaining("JPEG-LS");
+    assertThatThrownBy(() -> decode(join(head(".4.92"), words(8))))
+        .hasMessageContaining("Part 2 of JPEG 2000");
+    assertThatThrownBy(() -> decode(join(head(".4.110"), words(8))))
+        .hasMessageContaining("JPEG XL");
     assertThatThrownBy(() -> decode(words(0x4947, 0x3846))).hasMessageContaining("but GIF");
   }
 

@@ -44,9 +44,15 @@ public final class NamedFiles {
       return List.of();
     }
     String below = "/" + name.substring(0, name.lastIndexOf('/') + 1);
-    return byName().getOrDefault(name.substring(name.lastIndexOf('/') + 1), List.of()).stream()
-        .filter(file -> ("/" + file.resolveSibling("") + "/").replace('\\', '/').endsWith(below))
-        .toList();
+    List<Path> found =
+        byName().getOrDefault(name.substring(name.lastIndexOf('/') + 1), List.of()).stream()
+            .filter(
+                file -> ("/" + file.resolveSibling("") + "/").replace('\\', '/').endsWith(below))
+            .toList();
+    // A volume is found only to be refused, so an image of its name goes first.
+    List<Path> images =
+        found.stream().filter(file -> !ImageFiles.isNamedAsVolume(file.toString())).toList();
+    return images.isEmpty() ? found : images;
   }
 
   private Map<String, List<Path>> byName() {
@@ -55,7 +61,8 @@ public final class NamedFiles {
       for (Path file : FileListing.at(folder, limits)) {
         String name = file.getFileName().toString();
         if (ImageFiles.isImage(file)) {
-          for (String key : new HashSet<>(List.of(name, name.replaceFirst("\\.[^.]*$", "")))) {
+          for (String key :
+              new HashSet<>(List.of(name, name.replaceFirst("(?i)(\\.nii)?\\.[^.]*$", "")))) {
             byName.computeIfAbsent(key, any -> new ArrayList<>(1)).add(file.normalize());
           }
         }
