@@ -177,7 +177,7 @@ class ImagesTest {
         .contains(
             "it is blank: the stated window (centre 600, width 100) shows all its pixels as black");
     assertThat(new Pixels(2, 2, 3, false, i -> i % 3 / 2.0).whyBlank()).isPresent();
-    assertThat(new Pixels(2, 2, 3, false, i -> i / 11).whyBlank()).isEmpty();
+    assertThat(new Pixels(2, 2, 3, false, i -> i == 11 ? 1 : 0).whyBlank()).isEmpty();
   }
 
   private static Optional<PatientId> patient(String id, String issuer) throws IOException {
