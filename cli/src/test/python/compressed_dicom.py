@@ -10,7 +10,11 @@ import numpy as np
 import pydicom
 from PIL import Image
 from pydicom.encaps import encapsulate, generate_pixel_data_frame
-from pydicom.pixel_data_handlers.util import apply_modality_lut, apply_windowing, convert_color_space
+from pydicom.pixel_data_handlers.util import (
+    apply_modality_lut,
+    apply_windowing,
+    convert_color_space,
+)
 
 out, random = Path(sys.argv[1]), np.random.default_rng(1)
 samples = Path(pydicom.__file__).parent / "data/test_files"
