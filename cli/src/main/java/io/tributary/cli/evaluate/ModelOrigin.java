@@ -15,6 +15,7 @@ import io.tributary.common.job.RoundRules;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.RecurrentConfig;
+import io.tributary.common.model.VisionRules;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -111,6 +112,7 @@ public final class ModelOrigin {
                           DataRules.builder()
                               .classes(model.classes().isEmpty() ? null : model.classes())
                               .beginToken(isPretrainedLanguageModel())
+                              .patientIds(VisionRules.of(config).isPresent())
                               .build())
                       .local(LocalTraining.ofSteps(1, 1, 1))
                       .round(RoundRules.builder().cohort(1).build())

@@ -64,7 +64,7 @@ public record AskedModel(Path path, ModelDescription description, Supplier<float
 
   private static JobSpec job(Path path, String tuning) {
     String yaml =
-        "{name: predict, rounds: 0, model: {from: %s, tuning: {kind: %s}}}"
+        "{name: predict, rounds: 0, model: {from: %s, tuning: {kind: %s}}, data: {whole-image: false}}"
             .formatted(Json.of(path.toString()), tuning);
     JobOutline.beforeReading(yaml.getBytes(StandardCharsets.UTF_8), Path.of(""), "--model")
         .ifPresent(outline -> outline.toAnswer().require(1));

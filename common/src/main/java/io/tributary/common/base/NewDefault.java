@@ -23,6 +23,8 @@ public enum NewDefault {
   BEGIN_TOKEN(Release.D3DFAFFE, Sites.NEWER),
   FULL_WEIGHTS(Release.D3DFAFFE, Sites.ALL),
   SOLVED_HEAD(Release.D3DFAFFE, Sites.NEWER),
+  WHOLE_IMAGE(Release.D3DFAFFE, Sites.NEWER),
+  PATIENT_IDS(Release.D3DFAFFE, Sites.NEWER),
   BEST_ROUND(Release.D3DFAFFE, Sites.ALL);
 
   /** The releases that read {@code model.from}, newest first. */

@@ -160,9 +160,9 @@ public final class UnresolvedJob {
     return keys.get("model").hasNonNull("initial-weights");
   }
 
-  /** Whether it says {@code data.augment}, which only a model of images takes. */
-  public boolean augmentsImages() {
-    return augments(keys);
+  /** Whether it has a key that only a model of images takes. */
+  public boolean statesImageKeys() {
+    return augments(keys) || ImageKeys.areStated(keys);
   }
 
   static boolean augments(JsonNode job) {
@@ -185,8 +185,8 @@ public final class UnresolvedJob {
   }
 
   /**
-   * This job with the pooling, the trained tokens and the frozen A of the model that it starts
-   * from.
+   * This job with the pooling, the trained tokens, the frozen A and the preprocessing of the model
+   * that it starts from.
    *
    * @param own this job's model without them
    */
@@ -202,6 +202,7 @@ public final class UnresolvedJob {
     if (source.tuning().freezesA() && source.tuning().kind() == own.tuning().kind()) {
       fill(group(model, "tuning"), "freeze-a", true);
     }
+    VisionRules.of(source).ifPresent(vision -> ImageKeys.fillFrom(vision, group(job, "data")));
     return new UnresolvedJob(job, this.source, leftOut);
   }
 
@@ -285,6 +286,16 @@ public final class UnresolvedJob {
       fill(group(model, "head"), "prior", statedHead.prior());
     }
     checked(() -> TaskKeys.moveIntoHead(job, pretrained, source));
+    if (VisionRules.of(pretrained).isPresent()) {
+      // Initial weights were trained on the images as their own job prepared them.
+      if (takes(NewDefault.WHOLE_IMAGE) && !startsFromWeights()) {
+        fill(group(job, "data"), ImageKeys.WHOLE_IMAGE, true);
+      }
+      if (takes(NewDefault.PATIENT_IDS)) {
+        fill(group(job, "data"), ImageKeys.PATIENT_IDS, true);
+      }
+    }
+    checked(() -> ImageKeys.moveIntoBase(job, source));
     if (classes == null && answers != null) {
       fill(group(job, "data"), "classes", answers);
     } else if (answers != null && !answers.equals(classes)) {

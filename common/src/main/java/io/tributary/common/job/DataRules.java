@@ -33,6 +33,8 @@ import java.util.Set;
  * @param augment random changes of the images that a pretrained model trains on; null for none
  * @param beginToken true: a language model reads plain text after the begin token that its
  *     tokenizer adds; null: without it
+ * @param patientIds true: images are kept together by DICOM's Patient ID, where no column names
+ *     their patient; null: the ID is not used
  */
 public record DataRules(
     Double heldOutShare,
@@ -44,7 +46,8 @@ public record DataRules(
     List<Statistics.Column> columns,
     Boolean stratified,
     Augmentation augment,
-    Boolean beginToken) {
+    Boolean beginToken,
+    Boolean patientIds) {
   /** A tenth is held out. */
   public static final DataRules DEFAULT = builder().build();
 
@@ -111,6 +114,7 @@ public record DataRules(
     }
     features = features == null ? null : features.stream().toList();
     beginToken = Boolean.TRUE.equals(beginToken) ? true : null;
+    patientIds = Boolean.TRUE.equals(patientIds) ? true : null;
     stratified = Boolean.TRUE.equals(stratified) ? true : null;
     if (image != null || features == null || label == null || label.classes() == null) {
       Checks.absent("data.stratified", stratified, "tables with classes");
@@ -145,6 +149,7 @@ public record DataRules(
         columns,
         stratified,
         augment,
+        null,
         null);
   }
 
@@ -196,6 +201,9 @@ public record DataRules(
           "data.augment",
           augment == null ? null : "stated",
           "pretrained models of images (model.from)");
+      if (image == null) {
+        Checks.absent("data.patient-ids", patientIds, "models of images");
+      }
     }
     if (maskedShare != null && !objective.hidesTokens()) {
       throw notUsed("masked-share", maskedShare, objective, "masked-language-model or infilling");
@@ -282,6 +290,7 @@ public record DataRules(
     private Boolean stratified;
     private Augmentation augment;
     private Boolean beginToken;
+    private Boolean patientIds;
 
     private Builder() {}
 
@@ -335,6 +344,11 @@ public record DataRules(
       return this;
     }
 
+    public Builder patientIds(Boolean patientIds) {
+      this.patientIds = patientIds;
+      return this;
+    }
+
     /** Makes the record, with the checks of its constructor. */
     public DataRules build() {
       return new DataRules(
@@ -347,7 +361,8 @@ public record DataRules(
           columns,
           stratified,
           augment,
-          beginToken);
+          beginToken,
+          patientIds);
     }
   }
 }

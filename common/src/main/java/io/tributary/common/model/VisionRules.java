@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  * @param deviation of each channel, in the same unit
  * @param patchSize the side of a patch; null for a model that only transformers computes
  * @param positionGrid DINOv2: the side of its stored grid of positions; null for ViT
+ * @param wholeImage true: the image is resized to {@code size}, and the checkpoint's crop is left
+ *     out; null: as the checkpoint says
+ * @param window for all grey DICOM images; null for each file's own
  */
 @NullMarked
 public record VisionRules(
@@ -28,7 +31,9 @@ public record VisionRules(
     List<Double> mean,
     List<Double> deviation,
     @Nullable Integer patchSize,
-    @Nullable Integer positionGrid) {
+    @Nullable Integer positionGrid,
+    @Nullable Boolean wholeImage,
+    @Nullable Window window) {
   private static final String KEY = "model.base.vision.";
   private static final int MAX_SIDE = 4096;
   private static final int MAX_GRID = 128;
@@ -42,6 +47,17 @@ public record VisionRules(
     @Override
     public String toString() {
       return KebabCase.of(this);
+    }
+  }
+
+  /** The values of a DICOM image that go from black to white, such as Hounsfield units. */
+  public record Window(Double centre, Double width) {
+    /** Checks both values. */
+    public Window {
+      Checks.required("data.window.centre", centre);
+      Checks.required("data.window.width", width);
+      Checks.range("data.window.centre", centre, -1e12, 1e12);
+      Checks.range("data.window.width", width, 1, 1e12);
     }
   }
 
@@ -62,6 +78,8 @@ public record VisionRules(
     } else {
       Checks.absent(KEY + "shortest-edge", shortestEdge, "models without " + KEY + "resize");
     }
+    // Stated only where it changes something, so that older sites can take all other jobs.
+    wholeImage = Boolean.TRUE.equals(wholeImage) && !size.equals(resize) ? true : null;
     mean = ofEachChannel("mean", mean, size.channels(), -1e6);
     deviation = ofEachChannel("deviation", deviation, size.channels(), 1e-6);
     if (patchSize != null) {
@@ -71,6 +89,19 @@ public record VisionRules(
       Checks.required(KEY + "patch-size", patchSize);
       Checks.range(KEY + "position-grid", positionGrid, 1, MAX_GRID);
     }
+  }
+
+  /** The rules of a checkpoint, which no job has changed. */
+  public VisionRules(
+      ImageSize size,
+      @Nullable ImageSize resize,
+      @Nullable Integer shortestEdge,
+      Resample resample,
+      List<Double> mean,
+      List<Double> deviation,
+      @Nullable Integer patchSize,
+      @Nullable Integer positionGrid) {
+    this(size, resize, shortestEdge, resample, mean, deviation, patchSize, positionGrid, null, null);
   }
 
   private static List<Double> ofEachChannel(

@@ -64,6 +64,9 @@ public record Caller(
   /** The same for a base model that reads images. */
   public static final String VISION = "vision/1";
 
+  /** The same for {@code data.whole-image}, {@code data.window} and {@code data.patient-ids}. */
+  public static final String VISION_2 = "vision/2";
+
   /** The same for SCAFFOLD, FedDyn or Ditto with {@code model.external}. */
   public static final String CORRECTIONS = "external-corrections/1";
 
@@ -117,6 +120,7 @@ public record Caller(
           HEADS,
           SOLVED_HEADS,
           VISION,
+          VISION_2,
           TRAINED_TOKENS,
           CLASS_WEIGHTS,
           CLASS_NAMES,

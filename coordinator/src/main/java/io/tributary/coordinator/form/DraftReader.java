@@ -92,7 +92,7 @@ final class DraftReader {
     try {
       int outputs = classes == null ? 2 : classes.size();
       Checks.range("the number of data.classes", outputs, 2, HeadRules.MAX_CLASSES);
-      boolean images = job.augmentsImages();
+      boolean images = job.statesImageKeys();
       return TransformerConfig.preset("gpt-tiny")
           .edit()
           .contextLength(TransformerConfig.MAX_SIZE)

@@ -12,6 +12,7 @@ import io.tributary.training.export.internal.tensors.PoolingLayer;
 import io.tributary.training.export.internal.tensors.SafetensorsOutput;
 import io.tributary.training.export.internal.tensors.SmallFiles;
 import io.tributary.training.pretrained.BaseSource;
+import io.tributary.training.pretrained.internal.formats.ImageProcessor;
 import io.tributary.training.pretrained.internal.formats.SafetensorsFile;
 import io.tributary.training.pretrained.internal.formats.TensorFile;
 import io.tributary.training.torch.TorchExport;
@@ -37,6 +38,7 @@ final class ArchitectureDirectory {
     BaseSource base = BaseSource.of(config.base());
     Map<String, byte[]> files = base.smallFiles();
     ChatExport.restate(config, files);
+    ImageProcessor.restate(config, files);
     ObjectNode padding = Json.MAPPER.createObjectNode();
     files.remove("config.json");
     if (!config.head().languageModel()) {

@@ -16,6 +16,7 @@ import io.tributary.training.export.internal.tensors.SafetensorsOutput;
 import io.tributary.training.export.internal.tensors.SmallFiles;
 import io.tributary.training.pretrained.Checkpoint;
 import io.tributary.training.pretrained.ClassNames;
+import io.tributary.training.pretrained.internal.formats.ImageProcessor;
 import io.tributary.training.tokens.SpecialTokens;
 import io.tributary.training.tokens.TokenizerFile;
 import java.io.IOException;
@@ -91,6 +92,7 @@ record TunedDirectory(
   private Map<String, byte[]> smallFiles(Checkpoint base, TunedTensors tensors) throws IOException {
     Map<String, byte[]> files = base.smallFiles();
     ChatExport.restate(config, files);
+    ImageProcessor.restate(config, files);
     ObjectNode model = keys(files, CONFIG);
     if (!tensors.headless()) {
       model.putArray("architectures").add(base.family().architecture(config.head()));

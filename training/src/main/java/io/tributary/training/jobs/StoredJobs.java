@@ -71,8 +71,8 @@ public final class StoredJobs {
   }
 
   /**
-   * The file's job with the pooling, the trained tokens and the frozen A of its {@code
-   * model.initial-weights}, where it states none.
+   * The file's job with the pooling, the trained tokens, the frozen A and the preprocessing of its
+   * {@code model.initial-weights}, where it states none.
    *
    * @param weights finds their model; it is asked only for a job that has such weights
    */

@@ -9,6 +9,7 @@ import io.tributary.common.model.BaseModel;
 import io.tributary.common.store.Json;
 import io.tributary.training.pretrained.ClassNames;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
+import io.tributary.training.pretrained.internal.formats.ImageProcessor;
 import io.tributary.training.pretrained.internal.formats.Malformed;
 import io.tributary.training.pretrained.internal.formats.SafetensorsFile;
 import io.tributary.training.pretrained.internal.formats.SourceFiles;
@@ -116,8 +117,12 @@ public final class AdapterMerge {
     Files.writeString(directory.resolve("model.safetensors.index.json"), index.toString());
   }
 
-  /** The adapter's tokenizer and chat template take the place of the base's. */
-  private static Map<String, byte[]> smallFiles(AdapterConfig adapter, SourceFiles base) {
+  /**
+   * The adapter's tokenizer and chat template take the place of the base's. So does an image
+   * processor that its job has changed.
+   */
+  private static Map<String, byte[]> smallFiles(AdapterConfig adapter, SourceFiles base)
+      throws IOException {
     SourceFiles own = SourceFiles.withoutWeights(adapter.path(""));
     Map<String, byte[]> files = base.smallContents();
     if (own.json(SourceFiles.TOKENIZER_CONFIG).has("chat_template")) {
@@ -127,6 +132,12 @@ public final class AdapterMerge {
       files.remove(SourceFiles.TOKENIZER);
     }
     files.putAll(own.smallContents());
+    Path processor = adapter.path(SourceFiles.PROCESSOR);
+    if (base.readsImages()
+        && Files.exists(processor)
+        && ImageProcessor.isRestated(HuggingFaceConfig.read(processor))) {
+      files.put(SourceFiles.PROCESSOR, Files.readAllBytes(processor));
+    }
     return files;
   }
 

@@ -78,8 +78,9 @@ public final class Preprocessing {
   /** The length of one side before the crop. */
   private static long length(
       VisionRules rules, int side, Pixels image, ToIntFunction<ImageSize> of) {
-    return rules.resize() != null
-        ? of.applyAsInt(rules.resize())
+    ImageSize fixed = rules.wholeImage() != null ? rules.size() : rules.resize();
+    return fixed != null
+        ? of.applyAsInt(fixed)
         : (long) Objects.requireNonNull(rules.shortestEdge())
             * side
             / Math.min(image.width(), image.height());

@@ -9,6 +9,7 @@ import io.tributary.common.job.TaskJobs;
 import io.tributary.common.masks.SummedValues;
 import io.tributary.common.model.ChatFormat;
 import io.tributary.common.model.HeadRules;
+import io.tributary.common.model.VisionRules;
 import io.tributary.common.wire.Caller;
 import io.tributary.coordinator.ledger.JobRow;
 import java.util.List;
@@ -46,6 +47,7 @@ public record SiteVersion(List<String> capabilities) {
                         : null,
                     job.model().base() != null ? Caller.BASE_MODELS : null,
                     job.finetunesOnImages() ? Caller.VISION : null,
+                    statesImageKeys(job) ? Caller.VISION_2 : null,
                     TunedDefaults.spreadsPasses(job) ? Caller.MIN_PASSES : null,
                     job.local().head() == LocalTraining.Head.SOLVED ? Caller.SOLVED_HEADS : null,
                     job.correctsExternally() ? Caller.CORRECTIONS : null,
@@ -79,6 +81,8 @@ public record SiteVersion(List<String> capabilities) {
                 "its client lacks "
                     + what.replace(Caller.BASE_MODELS, "model.from")
                         .replace(Caller.VISION, "pretrained models of images")
+                        .replace(
+                            Caller.VISION_2, "data.whole-image, data.window and data.patient-ids")
                         .replace(Caller.HEADS, "model.head.pooling and model.head.prior")
                         .replace(
                             Caller.STUDIES, "the job keys dataset, sites, purpose and reference")
@@ -107,6 +111,12 @@ public record SiteVersion(List<String> capabilities) {
         || job.sites() != null
         || job.purpose() != null
         || job.reference() != null;
+  }
+
+  private static boolean statesImageKeys(JobSpec job) {
+    VisionRules vision = job.finetunesOnImages() ? job.model().base().vision() : null;
+    return job.data().patientIds() != null
+        || (vision != null && (vision.wholeImage() != null || vision.window() != null));
   }
 
   private static String chat(ChatFormat format) {

@@ -8,6 +8,7 @@ import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TransformerBuilder;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
+import io.tributary.common.model.VisionRules;
 import io.tributary.training.pretrained.Checkpoint.Family;
 import io.tributary.training.pretrained.ImportOptions;
 import io.tributary.training.pretrained.internal.families.BertKind;
@@ -25,7 +26,6 @@ import io.tributary.training.pretrained.internal.heads.StoredHeads;
 import io.tributary.training.pretrained.internal.heads.TaskHead;
 import io.tributary.training.pretrained.internal.heads.TiedHead;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Supplier;
 
 /**
@@ -150,7 +150,9 @@ public final class CheckpointModel {
       whole = whole.edit().head(tuned.head().layer()).build();
     }
     if (!tuned.variant().equals(kind.variant())
-        || !Objects.equals(tuned.base().vision(), kind.vision().orElse(null))
+        || !VisionRules.of(tuned)
+            .map(CheckpointModel::withoutJobKeys)
+            .equals(kind.vision().map(CheckpointModel::withoutJobKeys))
         || tuned.contextLength() > whole.contextLength()
         || !tuned
             .edit()
@@ -164,6 +166,10 @@ public final class CheckpointModel {
               .formatted(tuned.base(), whole.contextLength()));
     }
     return whole;
+  }
+
+  private static VisionRules withoutJobKeys(VisionRules rules) {
+    return Kinds.with(Kinds.with(rules, "whole-image", null), "window", null);
   }
 
   public PartList list(TransformerConfig whole) {

@@ -1,9 +1,14 @@
 package io.tributary.training.pretrained.internal.formats;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.model.ImageSize;
+import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.VisionRules;
 import io.tributary.common.model.VisionRules.Resample;
+import io.tributary.common.store.Json;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -12,6 +17,7 @@ import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The image processors of transformers that resize, crop and normalize. A {@code
@@ -35,6 +41,12 @@ public enum ImageProcessor {
   private static final int CONVNEXT_SQUEEZES = 384;
 
   private static final String SHORTEST_EDGE = "shortest_edge";
+
+  /** Marks the settings that a job has changed, and holds its window. transformers ignores it. */
+  private static final String OURS = "tributary";
+
+  private static final Map<Resample, Integer> PILLOW_FILTERS =
+      Map.of(Resample.NEAREST, 0, Resample.BILINEAR, 2, Resample.BICUBIC, 3);
 
   /** What a single number under {@code size} means. */
   private enum Size {
@@ -95,6 +107,42 @@ public enum ImageProcessor {
   public static VisionRules read(HuggingFaceConfig model, HuggingFaceConfig stated) {
     return Malformed.checked(
         stated.path(), () -> of(model, stated).rules(stated, model.size("num_channels", 3)));
+  }
+
+  /** Makes the processor among an export's files prepare images as the model's job did. */
+  public static void restate(ModelConfig model, Map<String, byte[]> files) throws IOException {
+    VisionRules rules = VisionRules.of(model).orElse(null);
+    if (rules == null || (rules.wholeImage() == null && rules.window() == null)) {
+      return;
+    }
+    ObjectNode keys =
+        rules.wholeImage() != null
+            ? withoutCrop(rules)
+            : Json.MAPPER.readValue(files.get(SourceFiles.PROCESSOR), ObjectNode.class);
+    ObjectNode ours = keys.putObject(OURS);
+    if (rules.window() != null) {
+      ours.putObject("window")
+          .put("centre", rules.window().centre())
+          .put("width", rules.window().width());
+    }
+    files.put(SourceFiles.PROCESSOR, keys.toPrettyString().getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** Whether {@link #restate} wrote these settings. */
+  public static boolean isRestated(HuggingFaceConfig stated) {
+    return stated.has(OURS);
+  }
+
+  /** ViT's processor serves every model, while ConvNeXt's cannot leave out its crop. */
+  private static ObjectNode withoutCrop(VisionRules rules) {
+    ObjectNode keys = Json.MAPPER.createObjectNode();
+    keys.put("image_processor_type", "ViTImageProcessor")
+        .put("do_convert_rgb", rules.size().channels() == 3)
+        .put("resample", PILLOW_FILTERS.get(rules.resample()));
+    keys.putObject("size").put("height", rules.size().height()).put("width", rules.size().width());
+    rules.mean().forEach(keys.putArray("image_mean")::add);
+    rules.deviation().forEach(keys.putArray("image_std")::add);
+    return keys;
   }
 
   private static ImageProcessor of(HuggingFaceConfig model, HuggingFaceConfig stated) {
@@ -180,7 +228,19 @@ public enum ImageProcessor {
             .mapToObj(value -> StrictMath.pow(value, divisions) / white)
             .toList(),
         null,
-        null);
+        null,
+        null,
+        window(stated));
+  }
+
+  private static VisionRules.@Nullable Window window(HuggingFaceConfig stated) {
+    JsonNode window = stated.keys().path(OURS).path("window");
+    if (window.isMissingNode()) {
+      return null;
+    } else if (!window.path("centre").isNumber() || !window.path("width").isNumber()) {
+      throw stated.refused(OURS, "its window needs a centre and a width");
+    }
+    return new VisionRules.Window(window.get("centre").asDouble(), window.get("width").asDouble());
   }
 
   private Resample resample(HuggingFaceConfig stated) {
@@ -189,7 +249,8 @@ public enum ImageProcessor {
         : stated.choice(
             "resample",
             "",
-            Map.of("0", Resample.NEAREST, "2", Resample.BILINEAR, "3", Resample.BICUBIC));
+            PILLOW_FILTERS.entrySet().stream()
+                .collect(Collectors.toMap(each -> each.getValue().toString(), Map.Entry::getKey)));
   }
 
   private static ImageSize size(HuggingFaceConfig stated, String key, int otherwise, int channels) {
