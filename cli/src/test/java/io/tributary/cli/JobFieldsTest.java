@@ -107,7 +107,7 @@ class JobFieldsTest {
                 .head(HeadRules.ofFamily(HeadRules.Kind.CLASSIFICATION, 2))
                 .build();
       }
-      if (job.path("data").has("augment")) {
+      if (job.path("data").has("augment") || job.path("data").has("patient-ids")) {
         VisionRules vision =
             new VisionRules(
                 new ImageSize(8, 8, 1),

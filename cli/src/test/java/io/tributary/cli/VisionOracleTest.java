@@ -7,6 +7,7 @@ import io.tributary.client.data.DataFiles;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteImages;
 import io.tributary.client.data.images.Preprocessing;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.ModelDescription;
@@ -20,6 +21,7 @@ import io.tributary.training.engine.Precision;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
+import io.tributary.training.export.internal.tensors.SmallFiles;
 import io.tributary.training.finetune.FineTuningEngine;
 import io.tributary.training.frozen.FrozenHead;
 import io.tributary.training.jobs.JobFiles;
@@ -99,18 +101,34 @@ class VisionOracleTest {
     assertThat(said.lines().filter(line -> line.endsWith(" holds"))).hasSize(cases);
   }
 
+  /** Each processor as its checkpoint has it, and some as a job without a crop exports them. */
   private void addPixels() throws IOException {
-    for (File place : directory.resolve("processors").toFile().listFiles()) {
+    for (File folder : directory.resolve("processors").toFile().listFiles()) {
+      Path place = folder.toPath();
       VisionRules rules =
           ImageProcessor.read(
-              HuggingFaceConfig.read(place.toPath().resolve("config.json")),
-              HuggingFaceConfig.read(place.toPath().resolve("preprocessor_config.json")));
-      for (int image = 0; image < files.size(); image++) {
-        write(
-            place.toPath().resolve(files.get(image).getFileName() + ".f32"), pixels(image, rules));
+              HuggingFaceConfig.read(place.resolve("config.json")),
+              HuggingFaceConfig.read(place.resolve("preprocessor_config.json")));
+      addPixels(place, rules);
+      if (List.of("dinov2", "resnet", "levit").contains(folder.getName())) {
+        VisionRules whole =
+            Kinds.with(
+                Kinds.with(rules, "whole-image", true), "window", new VisionRules.Window(4.0, 9.0));
+        Map<String, byte[]> exported = new HashMap<>();
+        exported.put("config.json", Files.readAllBytes(place.resolve("config.json")));
+        ImageProcessor.restate(whole, exported);
+        Path beside = place.resolveSibling(folder.getName() + "-whole");
+        SmallFiles.write(exported, beside);
+        addPixels(beside, whole);
       }
-      cases++;
     }
+  }
+
+  private void addPixels(Path place, VisionRules rules) throws IOException {
+    for (int image = 0; image < files.size(); image++) {
+      write(place.resolve(files.get(image).getFileName() + ".f32"), pixels(image, rules));
+    }
+    cases++;
   }
 
   private float[] pixels(int image, VisionRules rules) {

@@ -5,15 +5,23 @@ import io.tributary.client.data.AnnotatedText;
 import io.tributary.client.data.Markup;
 import io.tributary.client.data.SiteImages;
 import io.tributary.client.sources.ImageCorpus;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.Objective;
+import io.tributary.training.hub.Hub;
+import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
+import io.tributary.training.pretrained.internal.formats.Modality;
+import io.tributary.training.pretrained.internal.formats.SourceFiles;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** Writes a first job that fine-tunes a pretrained model on images. It asks no hub. */
+/** Writes a first job that fine-tunes a pretrained model on images. */
 @NullMarked
 final class ImageDraft {
   /** It has 22 million parameters, and its frozen vectors serve many kinds of images. */
@@ -40,7 +48,13 @@ final class ImageDraft {
     Usage.require(
         model == null || !model.isBlank(),
         "--model is empty: name a model, such as " + DEFAULT_MODEL);
+    if (model != null) {
+      requireImageModel(model, from, remarks);
+    }
+    List<String> doubts = corpus.doubts();
+    Usage.require(doubts.isEmpty(), String.join("\n  ", doubts));
     SiteImages images = SiteImages.concat(corpus.read(null, remarks).values());
+    images.blankWarning(null).ifPresent(remarks);
     List<AnnotatedText> labels =
         IntStream.range(0, images.count())
             .mapToObj(images::label)
@@ -76,6 +90,28 @@ final class ImageDraft {
                 && labels.stream()
                     .anyMatch(each -> each.label().matches("(?i)no findings?|none|normal"))
             ? "# WARNING: one class seems to mean that there is no finding. Take it out, and map it to \"[]\" in the sites' data.labels\n"
+            : "")
+        + (IntStream.range(0, images.count()).anyMatch(image -> images.patientId(image) != 0)
+            ? "# Each DICOM file is seen through its own window. For CT, give all one: add window: {centre: 40, width: 400} to data\n"
             : "");
+  }
+
+  /** Only the model's configuration is fetched. A draft can be made without it. */
+  private static void requireImageModel(String model, Path from, Consumer<String> remarks) {
+    Path directory;
+    try {
+      directory =
+          !Hub.isName(model) || Files.exists(Path.of(model))
+              ? Path.of(model)
+              : Hub.fromEnvironment().waitingAtMost(Duration.ZERO).fetchConfig(model, null);
+    } catch (UserErrorException | InvalidPathException e) {
+      remarks.accept("--model is not checked: " + e.getMessage());
+      return;
+    }
+    Path config = directory.resolve(SourceFiles.CONFIG);
+    Usage.require(
+        !Files.exists(config) || Modality.of(HuggingFaceConfig.read(config)) == Modality.IMAGES,
+        "--model %s reads texts, but %s holds images: name a model of images, such as %s. For the texts of a table, name their column by --text"
+            .formatted(model, from, DEFAULT_MODEL));
   }
 }

@@ -12,6 +12,7 @@ import io.tributary.client.data.internal.files.SourceKeys;
 import io.tributary.client.data.internal.images.ImageCheck;
 import io.tributary.client.data.internal.images.ImageColumns;
 import io.tributary.client.data.internal.images.ImageListing;
+import io.tributary.client.data.internal.images.StoredImage;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.VisionRules;
@@ -21,7 +22,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
@@ -89,15 +89,16 @@ final class ImageAnswers implements AutoCloseable {
   /** An answer for each frame of a file; for a file that cannot be read, one that says why. */
   List<Answer> of(Path file) {
     List<float[]> frames = new ArrayList<>();
-    BitSet dark = new BitSet();
+    List<String> notes = new ArrayList<>();
     List<Answer> answers = new ArrayList<>();
     try {
       byte[] bytes = Images.bytes(file);
       Images.dropColourProfile(bytes);
       Images.decode(
           bytes,
+          StoredImage.forDecoder(vision.window()),
           (pixels, frame) -> {
-            dark.set(frames.size(), ImageCheck.isNearlyBlack(pixels));
+            notes.add(pixels.whyBlank().orElseGet(() -> ImageCheck.isNearlyBlack(pixels) ? ImageCheck.NEARLY_BLACK : ""));
             frames.add(Preprocessing.resized(pixels, vision));
           });
     } catch (IOException | RuntimeException e) { // decoders throw all kinds on hostile bytes
@@ -111,7 +112,7 @@ final class ImageAnswers implements AutoCloseable {
           new Answer(
               TextAnswers.ofLogits(head, logits),
               "",
-              dark.get(answers.size()) ? ImageCheck.NEARLY_BLACK : ""));
+              notes.get(answers.size())));
     }
     return answers;
   }

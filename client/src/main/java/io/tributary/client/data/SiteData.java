@@ -194,14 +194,14 @@ public final class SiteData {
 
   /** Null unless it is images whose patients are named. */
   private BitSet heldOutPatients(JobSpec job) {
-    if (!holdsPictures() || table.source().person() == null || job.data().heldOutShare() == 0) {
+    if (!holdsPictures() || job.data().heldOutShare() == 0) {
       return null;
     }
-    int[] own = rows().toArray();
-    return Require.checked(
-        () ->
-            ImageGroups.heldOut(
-                table.images(), own, job, Math.min(TableExamples.LEAST_ROWS, own.length / 2)));
+    ImageGroups groups = new ImageGroups(table.images(), rows(), job);
+    return table.source().person() == null && !groups.usesIds()
+        ? null
+        : Require.checked(
+            () -> groups.heldOut(Math.min(TableExamples.LEAST_ROWS, images.count() / 2)));
   }
 
   /** Its images; empty for all other data. */

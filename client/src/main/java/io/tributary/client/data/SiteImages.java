@@ -1,7 +1,9 @@
 package io.tributary.client.data;
 
+import io.tributary.client.data.images.Pixels;
 import io.tributary.client.data.images.Preprocessing;
 import io.tributary.client.data.internal.files.DataErrors;
+import io.tributary.client.data.internal.images.BlankImages;
 import io.tributary.client.data.internal.images.ImageArchive;
 import io.tributary.client.data.internal.images.ImageCheck;
 import io.tributary.client.data.internal.images.ImageListing;
@@ -12,6 +14,7 @@ import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -27,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 public final class SiteImages {
   private final List<StoredImage> images;
   private final boolean hasPersons;
+  private final BlankImages blanks = new BlankImages();
   private @Nullable Records records; // guarded by this
 
   private SiteImages(List<StoredImage> images, boolean hasPersons) {
@@ -109,9 +113,25 @@ public final class SiteImages {
     return stored.person() != 0 ? stored.person() : stored.content();
   }
 
+  /** A digest of DICOM's Patient ID, which must stay at the site; 0 if the file has none. */
+  public long patientId(int image) {
+    return images.get(image).patientId();
+  }
+
+  /**
+   * Names the images that show nothing.
+   *
+   * @param window of a job, for which all images are decoded again; null for each file's own
+   */
+  public Optional<String> blankWarning(VisionRules.@Nullable Window window) {
+    return BlankImages.among(images, window);
+  }
+
   /** Decodes an image at a model's size, as (channels, height, width) from 0 for black to 1. */
   public float[] pixels(int image, VisionRules rules) {
-    return Preprocessing.resized(images.get(image).pixels(true), rules);
+    Pixels pixels = images.get(image).pixels(true, rules.window());
+    blanks.notice(images.get(image), rules.window(), pixels);
+    return Preprocessing.resized(pixels, rules);
   }
 
   /** The records of a private job: its patients, or else its images. */

@@ -324,6 +324,7 @@ public final class Table {
   static Table ofImages(DataSource source, DataLimits limits, SiteImages earlier) {
     Table table = new Table(source, limits, Pass.BY_CELL, null);
     SiteImages images = SiteImages.read(source, limits, null, earlier);
+    images.blankWarning(null).ifPresent(LOG::warn);
     table.pictures = new TablePictures(images, source.resize(), limits);
     table.makeColumns(List.of(Objects.requireNonNullElse(source.label(), "label")), Long.MAX_VALUE);
     for (int row = 0; row < images.count(); row++) {

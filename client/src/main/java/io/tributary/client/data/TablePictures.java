@@ -38,7 +38,7 @@ final class TablePictures {
       picture =
           stored.held() != null
               ? stored.held().resized(resize)
-              : Picture.of(stored.pixels(false), resize);
+              : Picture.of(stored.pixels(false, null), resize);
       if (room.addAndGet(-picture.bytes().length - MemoryBounds.BYTES_A_TEXT) >= 0) {
         kept.set(row, picture);
       }

@@ -8,8 +8,10 @@ import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.images.ImageFiles;
 import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.client.data.internal.files.FileListing;
+import io.tributary.client.data.internal.files.MemoryBounds;
 import io.tributary.client.data.internal.files.SourceKeys;
 import io.tributary.client.data.internal.images.ImageColumns;
+import io.tributary.client.data.internal.images.ImageLayout;
 import io.tributary.client.data.internal.images.ImageListing;
 import io.tributary.client.data.internal.texts.LabelColumns;
 import io.tributary.common.config.Kinds;
@@ -131,6 +133,7 @@ public final class ImageCorpus {
    */
   public SortedMap<String, SiteImages> read(@Nullable String siteColumn, Consumer<String> remarks) {
     SortedMap<String, DataSource> parts = parts(siteColumn);
+    doubts().forEach(remarks);
     guesses(parts.values()).map(remark -> OneLine.of(remark, Integer.MAX_VALUE)).forEach(remarks);
     SortedMap<String, SiteImages> sites = new TreeMap<>();
     parts.forEach(
@@ -143,6 +146,22 @@ public final class ImageCorpus {
                             own,
                             (some, more) -> SiteImages.concat(List.of(some, more)))));
     return sites;
+  }
+
+  /** Says what seems to lie among the images that a model must not train on. */
+  public List<String> doubts() {
+    if (hasTable()) { // a table says which files are meant
+      return ImageLayout.split(
+              root, tables().values().stream().map(table -> Path.of(table.unlabelled().path())))
+          .stream()
+          .toList();
+    }
+    List<Path> files = FileListing.at(root, MemoryBounds.forImages(DataLimits.standard()));
+    return Stream.of(
+            ImageLayout.split(root, files.stream().map(Path::getParent)),
+            ImageLayout.masks(root, files))
+        .flatMap(Optional::stream)
+        .toList();
   }
 
   private Stream<String> guesses(Collection<DataSource> parts) {
@@ -165,7 +184,7 @@ public final class ImageCorpus {
       if (part.image() == null
           && folders(Path.of(part.path())).stream().anyMatch(top -> !folders(top).isEmpty())) {
         guesses.add(
-            "the folders inside a class's folder are not taken for patients: to keep a patient's images together, list them in a table with a column of patients");
+            "the folders inside a class's folder are not taken for patients: unless DICOM's Patient ID keeps a patient's images together, list them in a table with a column of patients");
       }
     }
     // Folders of classes name what they skip themselves.

@@ -49,7 +49,11 @@ final class TestOverlap {
 
   private static Optional<String> persons(Dataset test, Dataset known) {
     long[] tested = test.persons().toArray();
-    long shared = tested.length == 0 ? 0 : shared(tested, known.persons().sorted().toArray());
+    long[] ids = known.patientIds().sorted().distinct().toArray();
+    long shared =
+        Math.max(
+            tested.length == 0 ? 0 : shared(tested, known.persons().sorted().toArray()),
+            ids.length < 2 ? 0 : shared(test.patientIds().toArray(), ids)); // one is an anonymizer's
     return shared == 0
         ? Optional.empty()
         : Optional.of(

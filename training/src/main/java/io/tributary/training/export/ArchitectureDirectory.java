@@ -38,7 +38,7 @@ final class ArchitectureDirectory {
     BaseSource base = BaseSource.of(config.base());
     Map<String, byte[]> files = base.smallFiles();
     ChatExport.restate(config, files);
-    ImageProcessor.restate(config, files);
+    ImageProcessor.restate(config.base().vision(), files);
     ObjectNode padding = Json.MAPPER.createObjectNode();
     files.remove("config.json");
     if (!config.head().languageModel()) {

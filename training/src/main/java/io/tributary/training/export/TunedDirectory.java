@@ -92,7 +92,7 @@ record TunedDirectory(
   private Map<String, byte[]> smallFiles(Checkpoint base, TunedTensors tensors) throws IOException {
     Map<String, byte[]> files = base.smallFiles();
     ChatExport.restate(config, files);
-    ImageProcessor.restate(config, files);
+    ImageProcessor.restate(config.base().vision(), files);
     ObjectNode model = keys(files, CONFIG);
     if (!tensors.headless()) {
       model.putArray("architectures").add(base.family().architecture(config.head()));

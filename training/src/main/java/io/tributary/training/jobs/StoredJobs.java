@@ -53,11 +53,9 @@ public final class StoredJobs {
     JobSpec job = today;
     if (differences(today, begun) > 0) {
       BaseImport base = imported(stated, file);
-      for (Release release : Release.values()) {
-        for (Set<NewDefault> leftOut : List.of(release.unknownToSites(), release.laterDefaults())) {
-          JobSpec earlier = without(leftOut, stated, base, today).orElse(job);
-          job = differences(earlier, begun) < differences(job, begun) ? earlier : job;
-        }
+      for (Set<NewDefault> leftOut : earlierDefaults()) {
+        JobSpec earlier = without(leftOut, stated, base, today).orElse(job);
+        job = differences(earlier, begun) < differences(job, begun) ? earlier : job;
       }
     }
     BaseModel before = begun.model().base();
@@ -68,6 +66,15 @@ public final class StoredJobs {
           withBase(job, Kinds.with(job.model().base(), "chat-format", null)); // it was refused then
     }
     return withNewHeadIfItHadOne(job, stated, before);
+  }
+
+  /** What each release lacked, and what a build from between two releases may have lacked. */
+  private static List<Set<NewDefault>> earlierDefaults() {
+    return Stream.concat(
+            Stream.of(Release.values())
+                .flatMap(release -> Stream.of(release.unknownToSites(), release.laterDefaults())),
+            Stream.of(Set.of(NewDefault.WHOLE_IMAGE, NewDefault.PATIENT_IDS)))
+        .toList();
   }
 
   /**

@@ -36,6 +36,7 @@ public final class ImageArchive {
           out.writeInt(image.frame());
           out.writeUTF(image.label());
           out.writeLong(image.person());
+          out.writeLong(image.patientId());
           out.writeInt(image.width());
           out.writeInt(image.height());
           out.writeLong(image.content());
@@ -71,6 +72,7 @@ public final class ImageArchive {
     int frame = in.readInt();
     String label = in.readUTF().intern();
     long person = in.readLong();
+    long patientId = in.readLong();
     int width = in.readInt();
     int height = in.readInt();
     long content = in.readLong();
@@ -86,6 +88,8 @@ public final class ImageArchive {
         label,
         label,
         person,
+        patientId,
+        null,
         null,
         width,
         height,

@@ -174,6 +174,8 @@ public final class ImageCheck {
                         each.picture().size().width(),
                         each.picture().size().height(),
                         StoredImage.digest(each.picture().bytes()),
+                        0,
+                        null,
                         stamp,
                         each.picture())));
       } else if (!known.isEmpty() && known.get(0).stamp() == stamp) {
@@ -187,6 +189,8 @@ public final class ImageCheck {
                         same.width(),
                         same.height(),
                         same.content(),
+                        same.patientId(),
+                        same.blank(),
                         stamp,
                         null)));
       } else if (Files.size(file) > MAX_SHARED_BYTES) {
@@ -211,6 +215,7 @@ public final class ImageCheck {
       throws IOException {
     byte[] bytes = Images.bytes(listed.file());
     long content = StoredImage.digest(bytes);
+    long patientId = Images.patient(bytes).map(id -> persons.applyAsLong(id.key())).orElse(0L);
     Images.decode(
         bytes,
         (pixels, frame) -> {
@@ -225,6 +230,8 @@ public final class ImageCheck {
                   pixels.width(),
                   pixels.height(),
                   content,
+                  patientId,
+                  pixels.whyBlank().orElse(null),
                   stamp,
                   null));
         });
@@ -237,6 +244,8 @@ public final class ImageCheck {
       int width,
       int height,
       long content,
+      long patientId,
+      @Nullable String blank,
       long stamp,
       @Nullable Picture held) {
     return new StoredImage(
@@ -245,6 +254,8 @@ public final class ImageCheck {
         label,
         jobLabels.computeIfAbsent(label, this::jobLabel),
         listed.person() == null ? 0 : persons.applyAsLong(listed.person()),
+        patientId,
+        blank,
         listed.site(),
         width,
         height,

@@ -1,9 +1,11 @@
 package io.tributary.client.data.internal.images;
 
 import io.tributary.client.data.Picture;
+import io.tributary.client.data.images.DicomWindow;
 import io.tributary.client.data.images.Images;
 import io.tributary.client.data.images.Pixels;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.model.VisionRules;
 import io.tributary.common.store.Sha256;
 import java.io.IOException;
 import java.lang.ref.SoftReference;
@@ -22,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  * @param ownLabel in the site's words; empty if it has none
  * @param label the same in the job's words
  * @param person as {@code Records} names one; 0 for none
+ * @param patientId a digest of DICOM's Patient ID; 0 for none
+ * @param blank why it shows nothing through its file's own window; else null
  * @param content a digest of the file, or of the held pixels
  * @param stamp a digest of the file's size and times when it was read
  * @param held the pixels of an image of an IDX file, which cannot be read alone; else null
@@ -33,6 +37,8 @@ public record StoredImage(
     String ownLabel,
     String label,
     long person,
+    long patientId,
+    @Nullable String blank,
     @Nullable String site,
     int width,
     int height,
@@ -65,9 +71,10 @@ public record StoredImage(
    * Decodes it.
    *
    * @param asStored whether its colour profile is left aside
+   * @param window null for the file's own
    * @throws UserErrorException naming the file, if it is no longer what it was
    */
-  public Pixels pixels(boolean asStored) {
+  public Pixels pixels(boolean asStored, VisionRules.@Nullable Window window) {
     if (held != null) {
       byte[] bytes = held.bytes();
       return new Pixels(width, height, 1, false, at -> (bytes[at] & 0xff) / 255.0);
@@ -77,10 +84,19 @@ public record StoredImage(
       if (asStored) {
         Images.dropColourProfile(bytes);
       }
-      return Images.frame(bytes, frame);
+      return Images.frame(bytes, frame, forDecoder(window));
     } catch (IOException | RuntimeException e) {
       throw UserErrorException.failed(ImageCheck.fault(file, e), new Unreadable(e));
     }
+  }
+
+  public static @Nullable DicomWindow forDecoder(VisionRules.@Nullable Window window) {
+    return window == null ? null : new DicomWindow(window.centre(), window.width());
+  }
+
+  /** Names its file, and its frame if that is not the first. */
+  public String name() {
+    return frame == 1 ? file.toString() : file + " (image " + frame + ")";
   }
 
   private byte[] checkedBytes() throws IOException {

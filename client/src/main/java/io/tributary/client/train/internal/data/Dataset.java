@@ -101,6 +101,13 @@ public abstract class Dataset {
     return data.persons();
   }
 
+  /** Returns a hash of each image's Patient ID, if the job uses that. */
+  public final LongStream patientIds() {
+    return data.images().filter(any -> job.data().patientIds() != null).stream()
+        .flatMapToLong(all -> IntStream.range(0, all.count()).mapToLong(all::patientId))
+        .filter(id -> id != 0);
+  }
+
   /** Whether unrelated records are often equal, as rows of a few coarse columns are. */
   public boolean repeatsByChance() {
     return false;
@@ -162,6 +169,11 @@ public abstract class Dataset {
     } catch (TaskRefusedException toldByTheAdmission) {
       return new Review(findings(), List.of(), null, null);
     }
+  }
+
+  /** Warns where DP-SGD protects less than the site may expect. */
+  List<String> privacyWarnings() {
+    return List.of();
   }
 
   /** Says why DP-SGD cannot use some records, which never makes the site refuse. */

@@ -93,7 +93,7 @@ final class ImageData extends SequenceData implements RecordExamples {
 
   @Override
   public List<int[]> groups() {
-    return ImageGroups.of(images, IntStream.range(0, count()));
+    return new ImageGroups(images, IntStream.range(0, count()), job).all();
   }
 
   @Override
@@ -119,9 +119,40 @@ final class ImageData extends SequenceData implements RecordExamples {
         name
             + " has no image with a label: put them into a folder for each class, or name a table that lists them");
     remarks().forEach(warnings);
-    return images.records().arePersons()
-        ? ImageGroups.of(images, labelled())
+    images.blankWarning(vision.window()).ifPresent(warnings);
+    ImageGroups patients = patients();
+    return images.records().arePersons() || patients.usesIds()
+        ? patients.all()
         : ScoringSet.singly(labelled());
+  }
+
+  private ImageGroups patients() {
+    return new ImageGroups(images, labelled(), job);
+  }
+
+  @Override
+  public List<DataProblem> warnings() {
+    return withWarnings(List.of(), images.blankWarning(vision.window()).stream().toList());
+  }
+
+  @Override
+  List<String> privacyWarnings() {
+    return patients().warning().stream().toList();
+  }
+
+  @Override
+  public Review review() {
+    Review plain = super.review();
+    return new Review(
+        Stream.concat(plain.problems().stream(), warnings().stream()).toList(),
+        plain.proposals(),
+        plain.training(),
+        plain.heldOut());
+  }
+
+  @Override
+  public Review privateReview() {
+    return new Review(warnings(), List.of(), null, null);
   }
 
   @Override
@@ -135,7 +166,7 @@ final class ImageData extends SequenceData implements RecordExamples {
         misfits.explanation().stream()
             .map(why -> new DataProblem(DataProblem.Severity.REFUSED, null, null, why))
             .toList(),
-        Stream.concat(remarks().stream(), oneSidedClasses().stream()).toList());
+        Stream.of(remarks(), privacyWarnings(), oneSidedClasses()).flatMap(List::stream).toList());
   }
 
   private List<String> remarks() {
@@ -219,7 +250,7 @@ final class ImageData extends SequenceData implements RecordExamples {
    */
   @Override
   ExampleSource examples() {
-    BitSet held = ImageGroups.heldOut(images, labelled(), job);
+    BitSet held = patients().heldOut();
     int[] training = labelled().filter(image -> !held.get(image)).toArray();
     int[] heldOut = held.stream().toArray();
     return new ExampleSource.Of(

@@ -1,9 +1,13 @@
 package io.tributary.client.train.internal.data;
 
+import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TableReading;
+import io.tributary.client.data.internal.images.ImageGroups;
 import io.tributary.common.job.JobSpec;
 import io.tributary.training.table.ScaledRows;
+import java.util.List;
+import java.util.stream.IntStream;
 
 /** The images of a network from scratch, which reads each as one row of pixels. */
 final class PixelData extends RowData {
@@ -14,6 +18,26 @@ final class PixelData extends RowData {
   @Override
   public String unit() {
     return "images";
+  }
+
+  private ImageGroups patients() {
+    return new ImageGroups(data.images().orElseThrow(), IntStream.range(0, count()), job);
+  }
+
+  @Override
+  public List<int[]> groups() {
+    return job.data().patientIds() == null ? super.groups() : patients().all();
+  }
+
+  @Override
+  public List<DataProblem> findings() {
+    return withWarnings(super.findings(), privacyWarnings());
+  }
+
+  /** A report asks this of any table, also of one without images. */
+  @Override
+  List<String> privacyWarnings() {
+    return data.holdsPictures() ? patients().warning().stream().toList() : List.of();
   }
 
   @Override

@@ -86,7 +86,7 @@ abstract class SequenceData extends Dataset {
     return new PrivateData(
         privateRecords(),
         List.of(),
-        () -> DataProblems.ofUnusable(unit(), count(), examples::isUsable),
+        () -> withWarnings(DataProblems.ofUnusable(unit(), count(), examples::isUsable), privacyWarnings()),
         (weights, work) -> work.accept(engine.use(job).byRecord(weights, examples)));
   }
 

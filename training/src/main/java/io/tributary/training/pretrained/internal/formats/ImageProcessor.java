@@ -3,7 +3,6 @@ package io.tributary.training.pretrained.internal.formats;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.model.ImageSize;
-import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.VisionRules;
 import io.tributary.common.model.VisionRules.Resample;
 import io.tributary.common.store.Json;
@@ -110,8 +109,7 @@ public enum ImageProcessor {
   }
 
   /** Makes the processor among an export's files prepare images as the model's job did. */
-  public static void restate(ModelConfig model, Map<String, byte[]> files) throws IOException {
-    VisionRules rules = VisionRules.of(model).orElse(null);
+  public static void restate(@Nullable VisionRules rules, Map<String, byte[]> files) throws IOException {
     if (rules == null || (rules.wholeImage() == null && rules.window() == null)) {
       return;
     }
