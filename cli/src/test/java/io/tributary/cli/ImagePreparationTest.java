@@ -87,7 +87,8 @@ class ImagePreparationTest {
       JobSpec first = job(keys);
       Path next = file(", initial-weights: '" + "0".repeat(64) + "'", "");
       JobSpec second =
-          StoredJobs.startingFrom(next, JobFiles.read(next), () -> Optional.of(first.modelConfig()));
+          StoredJobs.startingFrom(
+              next, JobFiles.read(next), () -> Optional.of(first.modelConfig()));
       assertThat(rules(second)).isEqualTo(rules(first));
     }
   }

@@ -98,7 +98,11 @@ final class ImageAnswers implements AutoCloseable {
           bytes,
           StoredImage.forDecoder(vision.window()),
           (pixels, frame) -> {
-            notes.add(pixels.whyBlank().orElseGet(() -> ImageCheck.isNearlyBlack(pixels) ? ImageCheck.NEARLY_BLACK : ""));
+            notes.add(
+                pixels
+                    .whyBlank()
+                    .orElseGet(
+                        () -> ImageCheck.isNearlyBlack(pixels) ? ImageCheck.NEARLY_BLACK : ""));
             frames.add(Preprocessing.resized(pixels, vision));
           });
     } catch (IOException | RuntimeException e) { // decoders throw all kinds on hostile bytes
@@ -108,11 +112,7 @@ final class ImageAnswers implements AutoCloseable {
       double[] logits =
           classifier.logits(
               new BatchImage(() -> Preprocessing.normalized(frame.clone(), vision), null));
-      answers.add(
-          new Answer(
-              TextAnswers.ofLogits(head, logits),
-              "",
-              notes.get(answers.size())));
+      answers.add(new Answer(TextAnswers.ofLogits(head, logits), "", notes.get(answers.size())));
     }
     return answers;
   }

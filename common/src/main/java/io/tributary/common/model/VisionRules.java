@@ -79,7 +79,7 @@ public record VisionRules(
       Checks.absent(KEY + "shortest-edge", shortestEdge, "models without " + KEY + "resize");
     }
     // Stated only where it changes something, so that older sites can take all other jobs.
-    wholeImage = Boolean.TRUE.equals(wholeImage) && !size.equals(resize) ? true : null;
+    wholeImage = (Boolean.TRUE.equals(wholeImage) && !size.equals(resize)) ? true : null;
     mean = ofEachChannel("mean", mean, size.channels(), -1e6);
     deviation = ofEachChannel("deviation", deviation, size.channels(), 1e-6);
     if (patchSize != null) {
@@ -101,7 +101,8 @@ public record VisionRules(
       List<Double> deviation,
       @Nullable Integer patchSize,
       @Nullable Integer positionGrid) {
-    this(size, resize, shortestEdge, resample, mean, deviation, patchSize, positionGrid, null, null);
+    this(
+        size, resize, shortestEdge, resample, mean, deviation, patchSize, positionGrid, null, null);
   }
 
   private static List<Double> ofEachChannel(

@@ -53,7 +53,9 @@ final class TestOverlap {
     long shared =
         Math.max(
             tested.length == 0 ? 0 : shared(tested, known.persons().sorted().toArray()),
-            ids.length < 2 ? 0 : shared(test.patientIds().toArray(), ids)); // one is an anonymizer's
+            ids.length < 2
+                ? 0
+                : shared(test.patientIds().toArray(), ids)); // one is an anonymizer's
     return shared == 0
         ? Optional.empty()
         : Optional.of(

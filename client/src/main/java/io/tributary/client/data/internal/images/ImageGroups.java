@@ -31,7 +31,10 @@ public final class ImageGroups {
     long[] all =
         images.records().arePersons()
             ? new long[0]
-            : IntStream.of(this.chosen).mapToLong(images::patientId).filter(id -> id != 0).toArray();
+            : IntStream.of(this.chosen)
+                .mapToLong(images::patientId)
+                .filter(id -> id != 0)
+                .toArray();
     this.withId = all.length;
     this.ids = LongStream.of(all).distinct().count();
   }

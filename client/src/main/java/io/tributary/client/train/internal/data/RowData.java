@@ -177,7 +177,10 @@ public class RowData extends Dataset {
     return new PrivateData(
         read.records(),
         read.reading().missingColumns(),
-        () -> withWarnings(DataProblems.ofUnusable(unit(), read.rows().count(), data.usable(read)), privacyWarnings()),
+        () ->
+            withWarnings(
+                DataProblems.ofUnusable(unit(), read.rows().count(), data.usable(read)),
+                privacyWarnings()),
         (weights, work) -> {
           try (TableEngine own = TableEngine.of(engine, model(), weights)) {
             work.accept(own.byRecord(data.noisy(read.rows(), job), job.local().classWeights()));

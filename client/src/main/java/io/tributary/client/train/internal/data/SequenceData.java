@@ -86,7 +86,9 @@ abstract class SequenceData extends Dataset {
     return new PrivateData(
         privateRecords(),
         List.of(),
-        () -> withWarnings(DataProblems.ofUnusable(unit(), count(), examples::isUsable), privacyWarnings()),
+        () ->
+            withWarnings(
+                DataProblems.ofUnusable(unit(), count(), examples::isUsable), privacyWarnings()),
         (weights, work) -> work.accept(engine.use(job).byRecord(weights, examples)));
   }
 

@@ -109,7 +109,8 @@ public enum ImageProcessor {
   }
 
   /** Makes the processor among an export's files prepare images as the model's job did. */
-  public static void restate(@Nullable VisionRules rules, Map<String, byte[]> files) throws IOException {
+  public static void restate(@Nullable VisionRules rules, Map<String, byte[]> files)
+      throws IOException {
     if (rules == null || (rules.wholeImage() == null && rules.window() == null)) {
       return;
     }
