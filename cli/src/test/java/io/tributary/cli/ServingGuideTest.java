@@ -4,7 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.model.ChatFormat;
+import io.tributary.common.model.ChatFormat.Thinking;
+import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.Json;
+import io.tributary.training.chat.ChatText;
+import io.tributary.training.chat.Message;
+import io.tributary.training.chat.Message.Role;
+import io.tributary.training.chat.Modelfile;
+import io.tributary.training.jobs.JobFiles;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -12,6 +21,7 @@ import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
@@ -49,7 +59,7 @@ class ServingGuideTest {
         .content()
         .startsWith("FROM ./a.gguf\n")
         .containsSubsequence(
-            "range .Messages",
+            ":= .Messages",
             "\"user\"",
             "\"<open>u:\"",
             ".Content",
@@ -83,6 +93,72 @@ class ServingGuideTest {
     } finally {
       server.destroyForcibly().waitFor();
     }
+  }
+
+  @Test
+  @Tag("slow")
+  void ollamaGivesTheLearnedAnswerAndRendersEachChatFormatAsWeDo() throws Exception {
+    try (Ollama ollama = new Ollama(here.directory().resolve("home"))) {
+      Path gguf = here.directory().resolve("formats/a.gguf");
+      here.run(0, "model export --model ~run --format gguf --type f16 --out " + gguf);
+      ollama.create("learned", gguf.resolveSibling("Modelfile"));
+      assertThat(ollama.answer("learned", List.of(Message.of(Role.USER, "Where can I park?"))))
+          .isEqualTo("In the garage.");
+
+      TransformerConfig model =
+          (TransformerConfig)
+              JobFiles.read(here.directory().resolve("job.yaml")).model().textConfig();
+      for (ChatFormat format : formats()) {
+        TransformerConfig stated =
+            model.edit().base(Kinds.with(model.base(), "chat-format", format)).build();
+        ollama.create("stated", Modelfile.write(stated, null, gguf));
+        for (List<Message> messages : conversations(format)) {
+          assertThat(ollama.prompt("stated", messages))
+              .as("%s in %s", messages, format)
+              .isEqualTo(ChatText.prompt(format, messages, false).text());
+        }
+      }
+    }
+  }
+
+  /** One for each thing that a format can do. */
+  private static List<ChatFormat> formats() {
+    ChatFormat chatMl = ChatFormat.chatMl("");
+    ChatFormat withDefault = Kinds.with(chatMl, "default-system", "Say \"{{ . }}\".\n");
+    return List.of(
+        ChatFormat.plain("", "<stop>"),
+        withDefault,
+        Kinds.with(withDefault, "system-in-user", true),
+        Kinds.with(chatMl, "reasoning", true),
+        Kinds.with(withDefault, "thinking", new Thinking("<think>", null, "-", null, "Think.")),
+        ChatFormat.builder()
+            .begin("<open>")
+            .user(chatMl.user())
+            .assistant(chatMl.assistant())
+            .end("<stop>")
+            .build());
+  }
+
+  /** Those that the format can write. */
+  private static List<List<Message>> conversations(ChatFormat format) {
+    Message system = Message.of(Role.SYSTEM, "Be brief.");
+    Message user = Message.of(Role.USER, "Why?");
+    Message answer = Message.of(Role.ASSISTANT, "So.");
+    Message thought = Message.of(Role.ASSISTANT, "<think>\nHm.\n</think>\n\nSo.");
+    List<List<Message>> all = new ArrayList<>();
+    all.add(List.of(user, answer, user));
+    all.add(List.of(user, answer, user, answer));
+    all.add(List.of(user, thought));
+    if (format.system() != null) {
+      all.add(List.of(system, user, answer));
+      all.add(List.of(Message.of(Role.SYSTEM, ""), user));
+    }
+    if (format.system() != null && format.order() == ChatFormat.Order.ANY) {
+      all.add(List.of(user, answer, system, user));
+      all.add(List.of(system, user, system, answer));
+      all.add(List.of(user, answer, system));
+    }
+    return all;
   }
 
   /** Those of the guide, with a free port. */

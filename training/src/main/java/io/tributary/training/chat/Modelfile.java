@@ -26,6 +26,11 @@ import java.util.Optional;
 public final class Modelfile {
   private static final String NAME = "Modelfile";
 
+  /** Whether a message is the last one, and does not begin with a think block. */
+  private static final String LAST_WITHOUT_THOUGHT =
+      "and (eq (len (slice $.Messages $index)) 1) (ne (printf \"%%.%ds\" .Content) \"%s\")"
+          .formatted(ChatText.THINK.length(), ChatText.THINK);
+
   private Modelfile() {}
 
   /** Writes it beside a GGUF file, under a name that overwrites nothing, and returns that. */
@@ -81,14 +86,15 @@ public final class Modelfile {
     StringBuilder out = new StringBuilder("{{- $afterSystem := false }}\n");
     out.append(
         printed(format.begin().substring(format.begin().startsWith(added) ? added.length() : 0)));
+    out.append("{{- range $index, $message := .Messages }}\n");
     if (format.defaultSystem() != null) {
+      // Ollama's .System would also hold the system messages that come later.
       out.append(
           when(
-              "not .System",
+              "and (eq $index 0) (ne .Role \"system\")",
               printed(format.system().before() + format.defaultSystem() + format.system().after())
                   + "{{- $afterSystem = true }}\n"));
     }
-    out.append("{{- range .Messages }}\n");
     for (Role role : Role.values()) {
       // A template cannot refuse, so a system message without a place becomes the user's.
       Turn turn = Objects.requireNonNullElse(ChatText.turn(format, role), format.user());
@@ -96,6 +102,9 @@ public final class Modelfile {
           role == Role.USER && format.systemInUser()
               ? when("not $afterSystem", printed(turn.before()))
               : printed(turn.before());
+      if (role == Role.ASSISTANT && format.reasoning()) {
+        before += when(LAST_WITHOUT_THOUGHT, printed(ChatText.NO_REASONING));
+      }
       out.append(
           when("eq .Role \"" + role + "\"", before + "{{- .Content }}\n" + printed(turn.after())));
     }
