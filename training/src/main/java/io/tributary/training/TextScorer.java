@@ -35,7 +35,7 @@ public final class TextScorer {
   /** Scores a usable text: a language model window by window, and any other as one example. */
   public List<ScoredExample> score(RecordExamples texts, int text, Runnable windowDone) {
     HeadRules.Kind kind = config.head().kind();
-    if (kind == HeadRules.Kind.TOKEN_CLASSIFICATION || kind == HeadRules.Kind.MULTI_LABEL) {
+    if (kind == HeadRules.Kind.TOKEN_CLASSIFICATION) {
       Evaluation whole = evaluate(texts, new int[] {text}, windowDone);
       return List.of(
           ScoredExample.Found.of(whole.totalLoss(), whole.targetCount(), whole.answers().counts()));
@@ -45,7 +45,10 @@ public final class TextScorer {
         texts,
         text,
         () -> {
-          scored.add(kind.languageModel() ? window() : classOrNumber());
+          scored.add(
+              kind.languageModel()
+                  ? window()
+                  : kind == HeadRules.Kind.MULTI_LABEL ? labels() : classOrNumber());
           windowDone.run();
         });
     return scored;
@@ -100,6 +103,15 @@ public final class TextScorer {
     evaluator.add(model, parameters, one);
     Evaluation window = evaluator.evaluation();
     return new ScoredExample.Tokens(window.totalLoss(), window.targetCount(), window.rightCount());
+  }
+
+  private ScoredExample labels() {
+    float[] logits = Arrays.copyOf(model.logits(parameters, one), config.head().classes());
+    ValueTally tally = new ValueTally(config.head());
+    tally.add(logits, one, 0);
+    Evaluation text = tally.evaluation();
+    return ScoredExample.Found.of(text.totalLoss(), text.targetCount(), text.answers().counts())
+        .withLogits(logits);
   }
 
   private ScoredExample classOrNumber() {

@@ -140,12 +140,18 @@ public final class TestScores {
   private List<Scores.OfClass> byClass(ScoredRecords scored) {
     List<Scores.OfClass> all = new ArrayList<>();
     List<TypeCounts> counts = scored.counts(types.size());
+    Map<String, Double> aucs = scored.aucByLabel(types);
     for (int i = 0; i < counts.size(); i++) {
       TypeCounts type = counts.get(i);
       if (type.occurs()) {
         all.add(
             new Scores.OfClass(
-                types.get(i), type.expected(), type.f1(), type.precision(), type.recall()));
+                types.get(i),
+                type.expected(),
+                type.f1(),
+                type.precision(),
+                type.recall(),
+                aucs.get(types.get(i))));
       }
     }
     return all;
@@ -223,19 +229,22 @@ public final class TestScores {
       sections.add(confusions());
     }
     if (!types.isEmpty()) {
+      int shown = !classifies() && scores.containsKey(Metric.AUC) ? 6 : 5;
       sections.add(
           new Sheet.Table(
               "By class",
-              List.of("class", "support", "precision", "recall", "F1"),
+              List.of("class", "support", "precision", "recall", "F1", "AUC").subList(0, shown),
               byClass(model).stream()
                   .map(
                       each ->
                           Sheet.row(
-                              each.name(),
-                              each.support(),
-                              Scores.shown(each.precision(), null),
-                              Scores.shown(each.recall(), null),
-                              Scores.shown(each.f1(), null)))
+                                  each.name(),
+                                  each.support(),
+                                  Scores.shown(each.precision(), null),
+                                  Scores.shown(each.recall(), null),
+                                  Scores.shown(each.f1(), null),
+                                  Scores.shown(each.auc(), null))
+                              .subList(0, shown))
                   .toList()));
     }
     return new Sheet(sections).terminal();
@@ -271,8 +280,14 @@ public final class TestScores {
       case TOKEN_CLASSIFICATION ->
           lines.add(
               "F1, precision and recall count whole entities. Loss and accuracy count words.");
-      case MULTI_LABEL ->
-          lines.add("F1 counts labels. Accuracy counts the texts with all labels right.");
+      case MULTI_LABEL -> {
+        lines.add("F1 counts labels. Accuracy counts the examples with all labels right.");
+        if (scores.containsKey(Metric.AUC)) {
+          lines.add(
+              "AUC is the mean over %d of the %d labels. A label has none if all examples have it, or none."
+                  .formatted(model.aucByLabel(types).size(), types.size()));
+        }
+      }
       case REGRESSION ->
           lines.add(
               "RMSE and MAE are in the label's unit. Always answering this data's mean has an RMSE of %s."

@@ -16,7 +16,8 @@ import java.util.stream.Collectors;
  * @param balancedAccuracy mean recall of the classes that occur
  * @param macroF1 mean F1 of all classes; 0 for one that does not occur
  * @param auc of more than two classes the mean of each against the rest; absent if one class only
- *     occurs, or if the scores lie too close together to tell it
+ *     occurs, or if the scores lie too close together to tell it. Of several labels the mean of
+ *     those that have one, on a test set only
  * @param majority the most frequent class
  * @param majorityAccuracy of always answering that
  * @param onlyAnswer the class that the model gave to every example, if it did
@@ -58,8 +59,22 @@ public record Scores(
   private static final double SIGNIFICANCE = 0.05;
   private static final int SHOWN_CLASSES = 10;
 
-  /** The scores of one entity type or label, which occurs {@code support} times. */
-  public record OfClass(String name, long support, double f1, double precision, double recall) {}
+  /** Enough for the 14 findings of the common chest radiograph sets. */
+  private static final int SHOWN_AUCS = 20;
+
+  /**
+   * The scores of one entity type or label, which occurs {@code support} times.
+   *
+   * @param auc of a label on a test set; absent if all examples have the label, or none
+   */
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  public record OfClass(
+      String name, long support, double f1, double precision, double recall, Double auc) {
+    /** Without an AUC. */
+    public OfClass(String name, long support, double f1, double precision, double recall) {
+      this(name, support, f1, precision, recall, null);
+    }
+  }
 
   /** The scores of one class, or of one number, for each example. */
   public Scores(
@@ -195,6 +210,14 @@ public record Scores(
             : majorityP < 0.001 ? ", p < 0.001" : ", p = " + shown(majorityP));
   }
 
+  private String aucByLabel() {
+    return byClass == null || byClass.size() > SHOWN_AUCS
+        ? ""
+        : byClass.stream()
+            .map(each -> each.name() + " " + shown(each.auc()))
+            .collect(Collectors.joining(", ", ": ", ""));
+  }
+
   /** All of it in one line for people. */
   public String sentence() {
     if (f1 != null) {
@@ -210,7 +233,8 @@ public record Scores(
               : byClass.stream()
                   .map(each -> each.name() + " " + shown(each.f1()))
                   .collect(Collectors.joining(", ", " (", ")")))
-          + (accuracyInterval == null ? "" : "; accuracy " + shown(accuracy, accuracyInterval));
+          + (accuracyInterval == null ? "" : "; accuracy " + shown(accuracy, accuracyInterval))
+          + (auc == null ? "" : "; mean AUC " + shown(auc, aucInterval) + aucByLabel());
     }
     if (rmse != null) {
       return "RMSE %s on %s examples, %s than answering their mean (%s); R^2 %s"

@@ -106,20 +106,37 @@ public record TestSet(ScoringSet records, Path path) {
         && head != null
         && (job.objective() == Objective.CLASSIFICATION
             || job.objective() == Objective.MULTI_LABEL)) {
-      scores = asEvaluated(scores, byRecord.get().scores(head.classes(), () -> {}));
+      scores = asEvaluated(scores, byRecord.get(), job.data().classes());
     }
     return new RoundRecord.HeldOut(
         loss / targets, loss, targets, "on the test data", List.of(), scores, null);
   }
 
-  /** Takes the AUC and the macro-F1 that {@code evaluate} computes from single records. */
-  private static Scores asEvaluated(Scores summed, Map<Metric, Estimate> exact) {
+  /** Takes the AUCs and the macro-F1 that {@code evaluate} computes from single records. */
+  private static Scores asEvaluated(Scores summed, ScoredRecords scored, List<String> classes) {
+    Map<Metric, Estimate> exact = scored.scores(classes.size(), () -> {});
     Estimate auc = exact.get(Metric.AUC);
     Estimate macroF1 = exact.get(Metric.MACRO_F1);
     Map<String, @Nullable Object> fields = new HashMap<>(Json.fields(summed));
     fields.put("auc", auc == null ? null : auc.value());
     fields.put("aucInterval", auc == null ? null : auc.interval());
     fields.put("macroF1", macroF1 == null ? null : macroF1.value());
+    if (summed.byClass() != null) {
+      Map<String, Double> aucs = scored.aucByLabel(classes);
+      fields.put(
+          "byClass",
+          summed.byClass().stream()
+              .map(
+                  of ->
+                      new Scores.OfClass(
+                          of.name(),
+                          of.support(),
+                          of.f1(),
+                          of.precision(),
+                          of.recall(),
+                          aucs.get(of.name())))
+              .toList());
+    }
     return Json.MAPPER.convertValue(fields, Scores.class);
   }
 

@@ -47,8 +47,14 @@ public sealed interface ScoredExample {
     }
   }
 
-  /** The entities or the labels of one text, for each type that is expected or predicted in it. */
-  record Found(double loss, long targets, long right, List<Count> counts) implements ScoredExample {
+  /**
+   * The entities or the labels of one text, for each type that is expected or predicted in it.
+   *
+   * @param logits of each label; empty for entities, or if there are too many labels for an AUC
+   */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  record Found(double loss, long targets, long right, List<Count> counts, float[] logits)
+      implements ScoredExample {
     /** Reads the counts of a {@link io.tributary.common.tags.MatchCounter}. */
     public static Found of(double loss, long targets, List<Long> matches) {
       return new Found(
@@ -64,7 +70,18 @@ public sealed interface ScoredExample {
                           matches.get(3 * type + 1),
                           matches.get(3 * type + 2)))
               .filter(count -> count.expected() + count.predicted() > 0)
-              .toList());
+              .toList(),
+          new float[0]);
+    }
+
+    /** The same with the model's logit for each label. */
+    public Found withLogits(float[] all) {
+      boolean ranked = ClassCounts.firstRanked(all.length) < all.length;
+      return ranked ? new Found(loss, targets, right, counts, all.clone()) : this;
+    }
+
+    boolean expects(int type) {
+      return counts.stream().anyMatch(count -> count.type() == type && count.expected() > 0);
     }
   }
 

@@ -3,6 +3,7 @@ package io.tributary.training.scoring;
 import io.tributary.common.job.Objective;
 import io.tributary.common.scores.Interval;
 import java.util.EnumMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
@@ -95,6 +96,20 @@ public record ScoredRecords(Objective objective, List<List<ScoredExample>> recor
   public List<TypeCounts> counts(int types) {
     return new WeightedScores(records, objective, types)
         .counts(records.stream().mapToInt(any -> 1).toArray());
+  }
+
+  /**
+   * The AUC of each label of a multi-label model, by its name. A label that all examples have, or
+   * none, has no AUC and is left out.
+   */
+  public Map<String, Double> aucByLabel(List<String> labels) {
+    Map<String, Double> aucs = new LinkedHashMap<>();
+    if (objective == Objective.MULTI_LABEL) {
+      new WeightedScores(records, objective, labels.size())
+          .aucs(records.stream().mapToInt(any -> 1).toArray())
+          .forEach((label, auc) -> aucs.put(labels.get(label), auc));
+    }
+    return aucs;
   }
 
   /** A classifier's examples, with a row for each true class and a column for each answer. */

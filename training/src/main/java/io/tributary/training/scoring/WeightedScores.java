@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.ObjIntConsumer;
 import java.util.function.Predicate;
 import java.util.stream.DoubleStream;
@@ -18,14 +19,14 @@ import java.util.stream.IntStream;
  * times.
  */
 final class WeightedScores {
-  /** An example in the order of one class's probability. */
-  private record Ranked(double probability, boolean ofClass, int record) {}
+  /** An example in the order of one class's probability or logit. */
+  private record Ranked(double score, boolean ofClass, int record) {}
 
   private final List<List<ScoredExample>> records;
   private final Objective objective;
   private final int types;
   private final List<TypeCounts> ofAllRecords;
-  private final List<List<Ranked>> rankings = new ArrayList<>();
+  private final Map<Integer, List<Ranked>> rankings = new TreeMap<>(); // of the types with an AUC
 
   WeightedScores(List<List<ScoredExample>> records, Objective objective, int types) {
     this.records = records;
@@ -34,10 +35,12 @@ final class WeightedScores {
     int[] once = new int[records.size()];
     Arrays.fill(once, 1);
     this.ofAllRecords = counts(once);
-    if (objective == Objective.CLASSIFICATION) {
-      IntStream.range(ClassCounts.firstRanked(types), types)
-          .mapToObj(this::ranking)
-          .forEach(rankings::add);
+    int first = objective == Objective.CLASSIFICATION ? ClassCounts.firstRanked(types) : 0;
+    for (int type = first; type < types; type++) {
+      List<Ranked> ranking = ranking(type);
+      if (Double.isFinite(auc(ranking, once))) {
+        rankings.put(type, ranking);
+      }
     }
   }
 
@@ -47,15 +50,24 @@ final class WeightedScores {
       for (ScoredExample example : records.get(record)) {
         if (example instanceof ScoredExample.Choice choice) {
           ranking.add(new Ranked(choice.probabilities()[type], choice.label() == type, record));
+        } else if (example instanceof ScoredExample.Found found && found.logits().length > 0) {
+          ranking.add(new Ranked(found.logits()[type], found.expects(type), record));
         }
       }
     }
-    ranking.sort(Comparator.comparingDouble(Ranked::probability));
+    ranking.sort(Comparator.comparingDouble(Ranked::score));
     return ranking;
   }
 
   Map<Metric, Double> of(int[] weights) {
     return objective == Objective.REGRESSION ? ofNumbers(weights) : ofTypes(weights);
+  }
+
+  /** The AUC of each type that has one. */
+  Map<Integer, Double> aucs(int[] weights) {
+    Map<Integer, Double> aucs = new TreeMap<>();
+    rankings.forEach((type, ranking) -> aucs.put(type, auc(ranking, weights)));
+    return aucs;
   }
 
   /** The counts of each class, label or entity type. */
@@ -105,15 +117,12 @@ final class WeightedScores {
       scores.put(
           Metric.BALANCED_ACCURACY,
           mean(all.stream().filter(type -> type.expected() > 0).mapToDouble(TypeCounts::recall)));
-      scores.put(
-          Metric.AUC,
-          mean(
-              rankings.stream()
-                  .mapToDouble(ranking -> auc(ranking, weights))
-                  .filter(Double::isFinite)));
     } else {
       averaged = List.of(all.stream().reduce(new TypeCounts(0, 0, 0), TypeCounts::plus));
     }
+    // This is no number if a resample has left one of the types without cases or without others.
+    scores.put(
+        Metric.AUC, mean(rankings.values().stream().mapToDouble(ranking -> auc(ranking, weights))));
     scores.put(Metric.F1, mean(averaged.stream().mapToDouble(TypeCounts::f1)));
     scores.put(Metric.PRECISION, mean(averaged.stream().mapToDouble(TypeCounts::precision)));
     scores.put(Metric.RECALL, mean(averaged.stream().mapToDouble(TypeCounts::recall)));
@@ -147,7 +156,7 @@ final class WeightedScores {
     double wins = 0;
     int at = 0;
     while (at < ranking.size()) {
-      double probability = ranking.get(at).probability();
+      double score = ranking.get(at).score();
       double tiedPositives = 0;
       double tiedNegatives = 0;
       do {
@@ -157,7 +166,7 @@ final class WeightedScores {
         } else {
           tiedNegatives += weights[next.record()];
         }
-      } while (at < ranking.size() && ranking.get(at).probability() == probability);
+      } while (at < ranking.size() && ranking.get(at).score() == score);
       wins += tiedPositives * (negatives + tiedNegatives / 2);
       positives += tiedPositives;
       negatives += tiedNegatives;
