@@ -6,6 +6,7 @@ import io.tributary.client.data.AnnotatedText;
 import io.tributary.client.data.TextCorpus;
 import io.tributary.client.data.TextDataset;
 import io.tributary.client.data.cells.Words;
+import io.tributary.client.data.internal.texts.LabelLayout;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
@@ -56,6 +57,7 @@ public final class FineTuningDraft {
     if (model != null && model.isBlank()) {
       throw usage("--model is empty: name a model, such as " + DEFAULT_MODEL);
     }
+    LabelLayout layout = LabelLayout.of(corpus.labelledTables());
     Collection<TextDataset> parts = corpus.readLabelled(null, null, List.of()).values();
     TaskDraft task =
         new TaskDraft(
@@ -63,6 +65,7 @@ public final class FineTuningDraft {
                 parts.stream()
                     .flatMap(
                         part -> IntStream.range(0, part.textCount()).mapToObj(part::annotated)),
+            layout,
             from);
     Objective objective = task.objective(wanted.objective());
     boolean pairs = wanted.pairs() || corpus.looksLikePairs();

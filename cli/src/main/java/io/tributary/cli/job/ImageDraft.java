@@ -4,6 +4,7 @@ import io.tributary.cli.Usage;
 import io.tributary.client.data.AnnotatedText;
 import io.tributary.client.data.Markup;
 import io.tributary.client.data.SiteImages;
+import io.tributary.client.data.internal.texts.LabelLayout;
 import io.tributary.client.sources.ImageCorpus;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.Objective;
@@ -53,6 +54,7 @@ final class ImageDraft {
     }
     List<String> doubts = corpus.doubts();
     Usage.require(doubts.isEmpty(), String.join("\n  ", doubts));
+    LabelLayout layout = LabelLayout.of(corpus.parts(null).values());
     SiteImages images = SiteImages.concat(corpus.read(null, remarks).values());
     images.blankWarning(null).ifPresent(remarks);
     List<AnnotatedText> labels =
@@ -65,13 +67,8 @@ final class ImageDraft {
         !labels.isEmpty(),
         from
             + " has no image with a label: put them into a folder for each class, or name a table that lists them");
-    TaskDraft task = new TaskDraft(labels::stream, from);
-    boolean flags =
-        corpus.parts(null).values().stream()
-            .anyMatch(part -> String.valueOf(part.label()).contains(","));
-    Objective objective =
-        task.objective(
-            wanted.objective() == null && flags ? Objective.MULTI_LABEL : wanted.objective());
+    TaskDraft task = new TaskDraft(labels::stream, layout, from);
+    Objective objective = task.objective(wanted.objective());
     return """
         # A draft: read it before it goes anywhere. Every site and the coordinator will see it.
         # %s. See docs/how-to/images.md

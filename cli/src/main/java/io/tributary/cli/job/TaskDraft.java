@@ -6,6 +6,7 @@ import io.tributary.client.data.Markup;
 import io.tributary.client.data.cells.LabelCells;
 import io.tributary.client.data.cells.Numeral;
 import io.tributary.client.data.cells.Words;
+import io.tributary.client.data.internal.texts.LabelLayout;
 import io.tributary.client.targets.TargetReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
@@ -35,11 +36,13 @@ final class TaskDraft {
   private static final int MOST_CODES = 20;
 
   private final Supplier<Stream<AnnotatedText>> texts;
+  private final LabelLayout layout;
   private final Path from;
 
   /** An image counts as an empty text with its label. */
-  TaskDraft(Supplier<Stream<AnnotatedText>> texts, Path from) {
+  TaskDraft(Supplier<Stream<AnnotatedText>> texts, LabelLayout layout, Path from) {
     this.texts = texts;
+    this.layout = layout;
     this.from = from;
   }
 
@@ -49,6 +52,10 @@ final class TaskDraft {
 
   /** The labels of the texts that have just one. */
   Stream<String> labels() {
+    return layout == LabelLayout.ONE_HOT ? labelSets() : cells();
+  }
+
+  private Stream<String> cells() {
     return texts()
         .map(AnnotatedText::label)
         .filter(label -> label != null && !Words.isMissing(label));
@@ -60,7 +67,7 @@ final class TaskDraft {
     List<Objective> possible =
         kinds.contains(Markup.Kind.WORDS) || kinds.contains(Markup.Kind.ENTITIES)
             ? List.of(Objective.TOKEN_CLASSIFICATION)
-            : kinds.contains(Markup.Kind.LABELS)
+            : kinds.contains(Markup.Kind.LABELS) && layout != LabelLayout.ONE_HOT
                 ? List.of(Objective.MULTI_LABEL)
                 : List.of(Objective.CLASSIFICATION, Objective.MULTI_LABEL, Objective.REGRESSION);
     if (stated != null) {
@@ -73,7 +80,10 @@ final class TaskDraft {
     if (possible.size() == 1) {
       return possible.get(0);
     }
-    if (cellsHoldSeveralLabels()) {
+    if (layout == LabelLayout.ONE_HOT) {
+      return Objective.CLASSIFICATION;
+    }
+    if (layout == LabelLayout.COLUMNS || cellsHoldSeveralLabels()) {
       return Objective.MULTI_LABEL;
     }
     return areQuantities() ? Objective.REGRESSION : Objective.CLASSIFICATION;
@@ -103,16 +113,22 @@ final class TaskDraft {
 
   /** Returns the draft's line on cells that might be one name each; empty if there are none. */
   String splitRemark() {
-    return labels()
-            .anyMatch(
-                cell -> !cell.startsWith("[") && LabelCells.WITHOUT_CLASSES.split(cell).size() > 1)
+    return layout == LabelLayout.ONE_COLUMN
+            && labels()
+                .anyMatch(
+                    cell ->
+                        !cell.startsWith("[") && LabelCells.WITHOUT_CLASSES.split(cell).size() > 1)
         ? JobDraft.ASSUMED
             + "the signs , ; and | separate labels. If each cell names one class, add --objective classification\n"
         : "";
   }
 
-  /** Returns the draft's line on names that might be several labels; empty if there are none. */
+  /** Returns the draft's line on classes that might be several labels; empty if there are none. */
   String unsplitRemark() {
+    if (layout == LabelLayout.ONE_HOT) {
+      return JobDraft.ASSUMED
+          + "the label columns are one class, because each row has exactly one 1. If a row may have none or several, add --objective multi-label\n";
+    }
     return labels().anyMatch(cell -> cell.contains(";") || cell.contains("|"))
         ? JobDraft.ASSUMED
             + "the signs ; and | are parts of names. If they separate labels, add --objective multi-label\n"
@@ -131,7 +147,7 @@ final class TaskDraft {
   Stream<String> labelSets() {
     return Stream.concat(
         texts().flatMap(text -> text.markup().labels().stream()),
-        labels().flatMap(cell -> LabelCells.WITHOUT_CLASSES.split(cell).stream()));
+        cells().flatMap(cell -> LabelCells.WITHOUT_CLASSES.split(cell).stream()));
   }
 
   /** Whether the tags mark entities, and are not such as parts of speech. */

@@ -9,6 +9,7 @@ import io.tributary.client.data.internal.files.DecodingReader;
 import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.client.data.internal.files.FileListing;
 import io.tributary.client.data.internal.files.SourceKeys;
+import io.tributary.client.data.internal.texts.LabelColumns;
 import io.tributary.client.data.internal.texts.SiteColumn;
 import io.tributary.client.data.internal.texts.TextCollector;
 import io.tributary.client.data.internal.texts.TextFiles;
@@ -85,7 +86,9 @@ public final class DataReader {
     } else if (collector.withoutLabel() > 0) {
       problems.warn(
           SourceKeys.location(source),
-          "texts without a label are left out: " + collector.withoutLabel());
+          "texts without a label are left out: "
+              + collector.withoutLabel()
+              + (hasLabelColumns(source) ? LabelColumns.EMPTY_CELLS : ""));
     }
     collector
         .ownLabels()
@@ -160,6 +163,10 @@ public final class DataReader {
     }
   }
 
+  private static boolean hasLabelColumns(DataSource source) {
+    return source.label() != null && source.label().contains(",");
+  }
+
   private static void warnOfUnusedLabels(
       DataSource source, Map<String, Integer> ownLabels, DataProblems problems) {
     if (source.labels() != null) {
@@ -169,7 +176,8 @@ public final class DataReader {
                   .flatMap(own -> Stream.of(own, Tag.of(own).type()))
                   .toList());
       source.labels().keySet().stream()
-          .filter(own -> !found.contains(own))
+          .filter(own -> !own.isEmpty() && !found.contains(own))
+          .filter(own -> !(hasLabelColumns(source) && LabelColumns.mapsToFlag(source, own)))
           .forEach(
               own ->
                   problems.warn(

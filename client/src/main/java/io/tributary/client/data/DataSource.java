@@ -9,6 +9,7 @@ import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.client.data.internal.files.SourceKeys;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.ImageSize;
@@ -42,7 +43,8 @@ import java.util.stream.Stream;
  * @param text columns (from 1 without a header) or keys, whose texts are joined by newlines;
  *     without it, a file with columns is a table
  * @param label column or key, or null
- * @param labels a site's own labels to the job's classes; others keep their name; or null
+ * @param labels a site's own labels to the job's classes; others keep their name. The key "" maps
+ *     empty cells; or null
  * @param delimiter one character between columns, or {@code tab}; null to detect it
  * @param header whether the first row names the columns; null for true
  * @param encoding of every file; default: detected
@@ -113,7 +115,7 @@ public record DataSource(
       offset = offset == null ? 0.0 : offset;
       Checks.positive("data.columns: factor", Math.abs(factor));
       Checks.range("data.columns: offset", offset, -Feature.MAX_NUMBER, Feature.MAX_NUMBER);
-      values = values == null ? Map.of() : checked(values);
+      values = values == null ? Map.of() : checked(values, false);
       gaps = gaps == null ? List.of() : gaps.stream().map(String::valueOf).toList();
     }
 
@@ -153,7 +155,7 @@ public record DataSource(
               : Stream.of(label.split(",", -1)))
           .forEach(name -> requireName("label", name));
     }
-    labels = labels == null || labels.isEmpty() ? null : checked(labels);
+    labels = labels == null || labels.isEmpty() ? null : checked(labels, true);
     if (delimiter != null && !isDelimiter(delimiter)) {
       throw new IllegalArgumentException(
           "data.delimiter is "
@@ -377,6 +379,11 @@ public record DataSource(
   public Column column(String jobName, boolean isLabel) {
     Column stated = statedColumn(jobName);
     Map<String, String> values = new TreeMap<>(isLabel && labels != null ? labels : Map.of());
+    // The reader of a list of images has mapped its empty cells already.
+    if (values.remove("") != null && image == null) {
+      throw UserErrorException.usage(
+          "data.labels maps empty cells, which works for texts and images but not for the label of a table: fill those cells in");
+    }
     values.putAll(stated.values());
     return new Column(
         Objects.requireNonNullElse(stated.name(), isLabel && label != null ? label : jobName),
@@ -446,7 +453,7 @@ public record DataSource(
 
   /** The job's word for a label of this site. */
   public String labelFor(String own) {
-    if (labels == null) {
+    if (labels == null || own.isEmpty()) { // the key "" is for empty cells, not for no label
       return own;
     }
     if (labels.containsKey(own) || labels.containsValue(own)) {
@@ -507,7 +514,7 @@ public record DataSource(
     }
   }
 
-  private static Map<String, String> checked(Map<String, String> labels) {
+  private static Map<String, String> checked(Map<String, String> labels, boolean emptyCells) {
     if (labels.size() > MAX_LABELS) {
       throw new IllegalArgumentException(
           "data.labels has " + labels.size() + " entries but at most " + MAX_LABELS + " are read");
@@ -515,7 +522,7 @@ public record DataSource(
     Map<String, String> checked = new TreeMap<>();
     labels.forEach(
         (own, name) -> {
-          if (own.isBlank() || name == null || name.isBlank()) {
+          if ((own.isEmpty() ? !emptyCells : own.isBlank()) || name == null || name.isBlank()) {
             throw new IllegalArgumentException(
                 "data.labels has "
                     + own

@@ -168,6 +168,13 @@ public final class TextCorpus {
         classes);
   }
 
+  /** The source of each part that has columns, with the usual label unless one is named. */
+  public List<DataSource> labelledTables() {
+    return hasColumns()
+        ? parts().stream().map(part -> source(part, TextColumns.LABEL)).toList()
+        : List.of();
+  }
+
   private SortedMap<String, TextDataset> readParts(
       List<Path> parts, String siteColumn, String label, List<String> classes) {
     boolean columns = hasColumns();
@@ -346,13 +353,13 @@ public final class TextCorpus {
     if (classes.isEmpty()) {
       return;
     }
-    if (texts.texts().stream().anyMatch(text -> text.label() == null)) {
-      throw usage(part + " has " + Markup.NO_CLASSES);
+    if (texts.texts().stream().anyMatch(text -> text.onlyLabel() == null)) {
+      throw usage(part + " has " + Markup.NO_CLASSES + LabelColumns.ONE_CLASS);
     }
     Vocabulary known = Vocabulary.ofValues(classes);
     List<String> others =
         texts.texts().stream()
-            .map(TextRange::label)
+            .map(TextRange::onlyLabel)
             .distinct()
             .filter(label -> known.indexOf(label) < 0 && !Words.isMissing(label))
             .toList();

@@ -9,9 +9,9 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.stream.LongStream;
 
 /**
@@ -37,13 +37,13 @@ public final class TextDatasets {
    * record.
    */
   static TextDataset withClasses(TextDataset from, List<String> classes) {
-    if (from.texts().stream().map(TextRange::label).allMatch(Set.copyOf(classes)::contains)) {
+    if (from.texts().stream().map(TextRange::label).allMatch(new HashSet<>(classes)::contains)) {
       return from;
     }
     Vocabulary known = Vocabulary.ofValues(classes);
     Builder all = new Builder();
     for (int record = 0; record < from.textCount() + from.emptyTexts(); record++) {
-      int at = record < from.textCount() ? known.indexOf(from.label(record)) : -1;
+      int at = record < from.textCount() ? known.indexOf(from.texts().get(record).onlyLabel()) : -1;
       all.add(from, record, at < 0, at < 0 ? null : classes.get(at));
     }
     return all.build();

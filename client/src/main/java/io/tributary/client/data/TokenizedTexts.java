@@ -69,8 +69,8 @@ public final class TokenizedTexts {
   public SortedMap<String, Integer> textsByLabel() {
     SortedMap<String, Integer> counts = new TreeMap<>();
     for (TextRange text : texts) {
-      if (text.label() != null) {
-        counts.merge(text.label(), 1, Integer::sum);
+      if (text.onlyLabel() != null) {
+        counts.merge(text.onlyLabel(), 1, Integer::sum);
       }
     }
     return counts;
@@ -100,7 +100,7 @@ public final class TokenizedTexts {
     LabelledTexts labelled = new LabelledTexts(tokens);
     Vocabulary known = Vocabulary.ofValues(classes);
     for (TextRange text : texts) {
-      int label = text.label() == null ? -1 : known.indexOf(text.label());
+      int label = text.onlyLabel() == null ? -1 : known.indexOf(text.onlyLabel());
       if (label >= 0) {
         labelled.add(text.start(), text.end(), label);
       }
@@ -119,7 +119,9 @@ public final class TokenizedTexts {
         index -> {
           TextRange text = index < count() ? text(index) : new TextRange(null, 0, 0);
           return new SingleTexts.Text(
-              text.start(), text.end(), text.label() == null ? -1 : known.indexOf(text.label()));
+              text.start(),
+              text.end(),
+              text.onlyLabel() == null ? -1 : known.indexOf(text.onlyLabel()));
         });
   }
 }

@@ -60,8 +60,9 @@ public final class TargetReader {
     if (head.pairs() != null && !text.isPair()) {
       return unfit("are no pairs, which the job reads: name two columns by data.text (--text)");
     }
-    if (head.kind() == HeadRules.Kind.MULTI_LABEL && text.markup().kind() == Markup.Kind.LABELS) {
-      return classes(text.markup().labels());
+    if (head.kind() != HeadRules.Kind.REGRESSION && text.markup().kind() == Markup.Kind.LABELS) {
+      List<String> labels = text.markup().labels();
+      return head.kind() == HeadRules.Kind.MULTI_LABEL ? classes(labels) : oneClass(labels);
     }
     if (text.label() == null) {
       return unfit(
@@ -80,8 +81,22 @@ public final class TargetReader {
                   "have a label that is not plainly a number: write it like 1234.5",
                   List.of(text.label()))
               : new Target.Value(numberIn(text.label()));
-      default -> classes(List.of(text.label()));
+      default -> classIn(text.label());
     };
+  }
+
+  /** A cell that is no class may list classes, as the label columns of an image do. */
+  private Target classIn(String cell) {
+    List<String> listed = known.contains(cell) ? List.of(cell) : cells.split(cell);
+    return unknown(listed).isEmpty() ? oneClass(listed) : classes(List.of(cell));
+  }
+
+  private Target oneClass(List<String> labels) {
+    return labels.size() == 1
+        ? classes(labels)
+        : new Target.Unfit(
+            "have no label or several, but a classifier takes exactly one: correct them, or state objective: multi-label in the job",
+            List.of(labels.isEmpty() ? "[]" : LabelCells.join(labels)));
   }
 
   /** The number in one cell; NaN if there is none, or if it may mean two, as 1,234 does. */

@@ -11,6 +11,7 @@ import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.client.data.internal.files.FileListing;
 import io.tributary.client.data.internal.files.NamedFiles;
 import io.tributary.client.data.internal.files.SourceKeys;
+import io.tributary.client.data.internal.texts.LabelColumns;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.usage.Require;
@@ -234,6 +235,8 @@ public final class ImageColumns {
 
   private boolean isFlag(String name) {
     return rows.stream()
-        .allMatch(row -> row[names.indexOf(name)].strip().matches("([01](\\.0)?)?"));
+        .map(row -> row[names.indexOf(name)].strip())
+        .allMatch(
+            cell -> cell.matches("((0|-?1)(\\.0)?)?") || LabelColumns.mapsToFlag(stated, cell));
   }
 }

@@ -95,10 +95,9 @@ public final class ImageListing {
 
   private Rows.Sink<String[]> columns(List<String> names) throws IOException {
     int image = Rows.column(names, source.image(), "data.image (--image)");
-    List<String> labels =
-        source.label() == null ? List.of() : LabelColumns.named(source.label(), names);
+    LabelColumns labels = new LabelColumns(source, names);
     List<Integer> label = new ArrayList<>();
-    for (String name : labels) {
+    for (String name : labels.names()) {
       label.add(Rows.column(names, name, "data.label (--label)"));
     }
     int person = source.person() == null ? -1 : Rows.column(names, source.person(), "data.person");
@@ -106,8 +105,7 @@ public final class ImageListing {
     Vocabulary missing = SourceKeys.statedMissing(source);
     return (table, line, cells) -> {
       try {
-        List<String> own = label.stream().map(at -> Words.strip(cells[at])).toList();
-        String cell = own.size() > 1 ? LabelColumns.cell(labels, own) : String.join("", own);
+        String cell = labels.cell(label.stream().map(at -> Words.strip(cells[at])).toList());
         if (site >= 0 && cells[site].isBlank()) {
           throw new BadTextException(
               "the row has no site in " + siteColumn + ": fill it in, or remove the row");

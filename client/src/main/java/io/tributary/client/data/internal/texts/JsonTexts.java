@@ -43,12 +43,11 @@ public final class JsonTexts {
     if (source.label() == null) {
       return AnnotatedText.ofColumns(texts, null, Markup.NONE);
     }
-    List<String> columns = LabelColumns.named(source.label(), object.keySet());
-    if (columns.size() > 1) {
-      return LabelColumns.row(
+    LabelColumns columns = new LabelColumns(source, object.keySet());
+    if (columns.names().size() > 1) {
+      return columns.row(
           texts,
-          columns,
-          columns.stream()
+          columns.names().stream()
               .map(key -> JsonRows.value(object, key))
               .map(cell -> cell == null ? "" : cell.cell())
               .toList());
@@ -61,7 +60,7 @@ public final class JsonTexts {
       throw new BadTextException(
           source.label() + " is an object: data.label must name one word, a number or a list");
     }
-    return AnnotatedText.ofColumns(texts, missing ? "" : label.text(), Markup.NONE);
+    return columns.row(texts, List.of(missing ? "" : label.text()));
   }
 
   public static boolean isList(JsonRows.Value value) {

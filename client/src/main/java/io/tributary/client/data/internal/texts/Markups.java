@@ -4,6 +4,7 @@ import io.tributary.client.data.Markup;
 import io.tributary.common.model.Span;
 import java.util.List;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /** Makes and measures the {@link Markup} of a text while it is read. */
 public final class Markups {
@@ -18,6 +19,13 @@ public final class Markups {
         Markup.NO_PAIR,
         Markup.Kind.LABELS,
         labels.stream().map(label -> new Span(0, 0, label)).toList());
+  }
+
+  /** A text's label, or the only one of its list, as a row of one-hot columns has; else null. */
+  public static @Nullable String classOf(@Nullable String label, Markup markup) {
+    return label == null && markup.kind() == Markup.Kind.LABELS && markup.spans().size() == 1
+        ? markup.spans().get(0).label()
+        : label;
   }
 
   public static Markup renamed(Markup markup, UnaryOperator<String> names) {

@@ -155,10 +155,9 @@ public final class TextFiles {
     for (String name : source.text()) {
       text.add(Rows.column(names, name, "data.text"));
     }
-    List<String> labels =
-        source.label() == null ? List.of() : LabelColumns.named(source.label(), names);
+    LabelColumns labels = new LabelColumns(source, names);
     List<Integer> label = new ArrayList<>();
-    for (String name : labels) {
+    for (String name : labels.names()) {
       label.add(Rows.column(names, name, "data.label"));
     }
     int person = source.person() == null ? -1 : Rows.column(names, source.person(), "data.person");
@@ -166,11 +165,7 @@ public final class TextFiles {
     return (file, line, cells) -> {
       List<String> texts = text.stream().map(at -> cells[at]).toList();
       try {
-        AnnotatedText row =
-            label.size() > 1
-                ? LabelColumns.row(texts, labels, label.stream().map(at -> cells[at]).toList())
-                : AnnotatedText.ofColumns(
-                    texts, label.isEmpty() ? null : cells[label.get(0)], Markup.NONE);
+        AnnotatedText row = labels.row(texts, label.stream().map(at -> cells[at]).toList());
         addRow(file, line, row, person < 0 ? null : cells[person], site < 0 ? null : cells[site]);
       } catch (BadTextException e) {
         into.reject(file, line, e.getMessage());

@@ -15,6 +15,11 @@ public record TextRange(@Nullable String label, int start, int end, Markup marku
     this(label, start, end, Markup.NONE);
   }
 
+  /** The label that a classifier learns; null unless it has exactly one. */
+  public @Nullable String onlyLabel() {
+    return Markups.classOf(label, markup);
+  }
+
   /** Whether it has neither a label, nor a list of them, nor tags. */
   public boolean isUnlabelled() {
     return label == null && markup.kind() == Markup.Kind.NONE;

@@ -9,6 +9,7 @@ import io.tributary.client.data.SiteImages;
 import io.tributary.client.data.images.Preprocessing;
 import io.tributary.client.data.images.RandomChanges;
 import io.tributary.client.data.internal.images.ImageGroups;
+import io.tributary.client.data.internal.texts.LabelColumns;
 import io.tributary.client.targets.Misfits;
 import io.tributary.client.targets.Target;
 import io.tributary.client.targets.TargetReader;
@@ -174,7 +175,8 @@ final class ImageData extends SequenceData implements RecordExamples {
     long unlabelled = Stream.of(targets).filter(Target.Missing.class::isInstance).count();
     if (unlabelled > 0) {
       warnings.add(
-          "%d of %d images have no label, and are left out".formatted(unlabelled, targets.length));
+          "%d of %d images have no label, and are left out".formatted(unlabelled, targets.length)
+              + (head.kind() == HeadRules.Kind.MULTI_LABEL ? LabelColumns.EMPTY_CELLS : ""));
     }
     if (!absent.isEmpty()) {
       warnings.add(

@@ -6,6 +6,8 @@ import io.tributary.client.data.TextCopies;
 import io.tributary.client.data.TextLengths;
 import io.tributary.client.data.TokenizedTexts;
 import io.tributary.client.data.cells.Vocabulary;
+import io.tributary.client.data.internal.texts.LabelColumns;
+import io.tributary.client.data.internal.texts.Markups;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.DataRules;
@@ -23,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,6 +49,14 @@ final class PlainTextData extends TextData {
   @Override
   boolean isRunningText() {
     return model.head().languageModel();
+  }
+
+  @Override
+  public @Nullable String label(int record) {
+    String label = super.label(record);
+    return label != null || isRunningText()
+        ? label
+        : Markups.classOf(null, data.texts().annotated(record).markup());
   }
 
   @Override
@@ -98,7 +109,8 @@ final class PlainTextData extends TextData {
               .formatted(texts.textsWithoutLabel(), classes));
     }
     if (texts.textsByLabel().values().stream().mapToInt(count -> count).sum() < texts.count()) {
-      throw new TaskRefusedException("this site's data has " + Markup.NO_CLASSES);
+      throw new TaskRefusedException(
+          "this site's data has " + Markup.NO_CLASSES + LabelColumns.ONE_CLASS);
     }
     LabelledTexts labelled = texts.labelled(classes);
     // Texts of one class only are welcome: skewed labels are what federations have.
