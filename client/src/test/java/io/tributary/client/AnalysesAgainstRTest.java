@@ -15,6 +15,7 @@ import io.tributary.common.store.Json;
 import java.io.IOException;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -122,16 +123,19 @@ class AnalysesAgainstRTest {
     for (int g = 0; g < 3; g++) {
       SurvivalCurves.Curve curve = ours.curves().get(g);
       assertRow(r.get("medians").get(g), curve.median(), curve.medianLower(), curve.medianUpper());
+      // R counts those at risk before a time, and censors at the end all who are left.
+      ToLongFunction<SurvivalCurves.Point> censored =
+          at -> at.censored() + (at.time() == 3 ? at.atRisk() : 0);
       curve.points().stream()
-          .filter(at -> at.events() + at.censored() > 0)
+          .filter(at -> at.events() + censored.applyAsLong(at) > 0)
           .forEach(
               at ->
                   assertRow(
                       points.next(),
                       at.time(),
-                      at.atRisk(),
+                      at.atRisk() + (at.time() == 0 ? 0 : at.events() + at.censored()),
                       at.events(),
-                      at.censored(),
+                      censored.applyAsLong(at),
                       at.survival(),
                       at.standardError(),
                       at.lower(),

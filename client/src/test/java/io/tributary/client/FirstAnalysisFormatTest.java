@@ -3,6 +3,7 @@ package io.tributary.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.common.analysis.AnalysisFormat;
+import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.analysis.result.SurvivalCurves;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.TaskJobs;
@@ -13,6 +14,8 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.function.DoubleFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,6 +30,7 @@ class FirstAnalysisFormatTest {
     return JobSpec.fromJson(
         new String(SummedSites.job(analysis).toJson(), StandardCharsets.UTF_8)
             .replace(AnalysisFormat.V2.program(), AnalysisFormat.V1.program())
+            .replace(AnalysisFormat.V3.program(), AnalysisFormat.V1.program())
             .getBytes(StandardCharsets.UTF_8));
   }
 
@@ -46,6 +50,43 @@ class FirstAnalysisFormatTest {
       throws IOException {
     ModelDirectory.write(directory.resolve("state"), SummedSites.run(stored(analysis)).weights());
     assertThat(Sha256.hex(Files.readAllBytes(directory.resolve("state")))).isEqualTo(digest);
+  }
+
+  /** The digests are those that {@code simulate} printed before there was a third format. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "{step: 0.1, end: 3}, cells: pooled | 1 | 50800bc750ca47f72dfbfce632fdcb32a3caedf136f7b9ebf0d4abae036ab3cd",
+        "{step: 0.3, end: 3}, least-cell: 1 | 5 | c57e82d804c4770e6ae344342aac7b4e98c35984c8e747f36cd2fadd1fcd46a2"
+      })
+  void aCurveOfFormatTwoKeepsItsDigestAndShowsOnlyTrueNumbersAtRisk(
+      String grid, int shown, String digest, @TempDir Path directory) throws IOException {
+    String analysis = "method: kaplan-meier, time: time, event: died, grid: " + grid;
+    AnalysisState state =
+        SummedSites.run(SummedValues.forOlderSites(SummedSites.job(analysis)).orElseThrow());
+    ModelDirectory.write(directory.resolve("state"), state.weights());
+    assertThat(Sha256.hex(Files.readAllBytes(directory.resolve("state")))).isEqualTo(digest);
+
+    List<String> lines = Files.readAllLines(SummedSites.DIRECTORY.resolve("rows.csv"));
+    int column = List.of(lines.get(0).replace("\"", "").split(",")).indexOf("time");
+    DoubleFunction<Long> followed =
+        time ->
+            lines.stream()
+                .skip(1)
+                .filter(
+                    line ->
+                        time == 0 || Double.parseDouble(line.split(",", -1)[column]) > time + 1e-9)
+                .count();
+    SurvivalCurves.Curve curve =
+        ((SurvivalCurves) state.result().orElseThrow().findings()).curves().get(0);
+    assertThat(curve.numbersAtRisk())
+        .filteredOn(at -> at.count() != null)
+        .hasSize(shown)
+        .allMatch(at -> at.count().equals(followed.apply(at.time())));
+    assertThat(curve.points())
+        .isNotEmpty()
+        .allMatch(at -> at.atRisk() == null || at.atRisk().equals(followed.apply(at.time())));
   }
 
   @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.tributary.certs.CertificateAuthority;
+import io.tributary.common.analysis.AnalysisFormat;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.audit.EventCommand;
 import io.tributary.common.base.NewDefault;
@@ -369,6 +370,26 @@ class LostSitesTest {
         .isEqualTo("waits for west: not connected. Declined by south: no such column");
     assertThat(view("study").missingSites()).containsEntry("south", "no such column");
     assertThat(connect("south").trainings()).isOne();
+  }
+
+  @Test
+  void aCurveTakesTheEarlierFormatOnlyIfOneOfItsSitesIsOlder() {
+    serve("new", "old");
+    Site unusedNew = new Site("new", Caller.CAPABILITIES, null);
+    Site old =
+        new Site(
+            "old",
+            Caller.CAPABILITIES.stream().filter(each -> !each.equals(Caller.ANALYSES_3)).toList(),
+            null);
+    for (String site : List.of("old", "new")) {
+      String job =
+          "{name: %s, round: {cohort: 1}, analysis: {method: kaplan-meier, time: t, event: e, grid: {step: 1, end: 9}, sites: [%1$s]}}";
+      now(core.jobs().submit(JobSpec.fromYaml(job.formatted(site)), "operator lead"));
+      timer.advance(10_000);
+      assertThat(AnalysisFormat.of(ledger.jobNamed(site).orElseThrow().spec().model().external()))
+          .contains(site.equals("old") ? AnalysisFormat.V2 : AnalysisFormat.V3);
+    }
+    assertThat(old.trainings()).isOne();
   }
 
   @Test

@@ -18,7 +18,9 @@ public enum AnalysisFormat {
   /** Merges the intervals of a curve, and under pooled cells finds only rare zeros and ones. */
   V1(1),
   /** Computes curves on the whole grid, finds any rare value, and has more keys. */
-  V2(2);
+  V2(2),
+  /** For curves: counts as at risk only those who are followed beyond a time. */
+  V3(3);
 
   private final int number;
   private final String program;
@@ -49,13 +51,12 @@ public enum AnalysisFormat {
 
   /** The format of a job, which names a model if it was stored or offered. */
   public static AnalysisFormat of(AnalysisRules rules, @Nullable ModelConfig stated) {
-    if (hasKeysOfV2(rules)) {
-      return V2;
+    Optional<AnalysisFormat> kept = of(stated).filter(old -> old != V1 || !hasKeysOfV2(rules));
+    if (rules.method() == Method.KAPLAN_MEIER) {
+      return kept.orElse(V3);
     }
-    boolean faultyInV1 =
-        rules.method() == Method.KAPLAN_MEIER
-            || (rules.poolsCells() && rules.method() != Method.TREES);
-    return of(stated).orElse(faultyInV1 ? V2 : V1);
+    boolean faultyInV1 = rules.poolsCells() && rules.method() != Method.TREES;
+    return kept.orElse(faultyInV1 || hasKeysOfV2(rules) ? V2 : V1);
   }
 
   private static boolean hasKeysOfV2(AnalysisRules rules) {

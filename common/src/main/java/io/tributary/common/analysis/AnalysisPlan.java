@@ -21,4 +21,9 @@ public record AnalysisPlan(
   public boolean hasFirstFormat() {
     return format == null;
   }
+
+  /** Whether it is in this format. */
+  public boolean has(AnalysisFormat other) {
+    return other.number() == (format == null ? 1 : format);
+  }
 }

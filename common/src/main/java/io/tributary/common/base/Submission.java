@@ -46,7 +46,7 @@ public record Submission(JobSpec job, List<JobSpec> fallbacks, Set<String> openK
     }
     fallbacks = fallbacks.stream().filter(other -> !other.equals(job)).distinct().toList();
     for (JobSpec other : fallbacks) {
-      if (job.model().base() == null
+      if ((job.model().base() == null && job.analysis() == null)
           || !other.name().equals(job.name())
           || !other.namedSites().equals(job.namedSites())
           || !Objects.equals(other.privacy(), job.privacy())) {

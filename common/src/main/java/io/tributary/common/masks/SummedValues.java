@@ -10,8 +10,10 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.ExternalConfig;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -61,6 +63,16 @@ public record SummedValues(MaskFormat format, int count) {
     Map<String, Object> stated = Kinds.parameters(job);
     stated.keySet().removeAll(Set.of("model", "rounds"));
     return Kinds.create(JobSpec.class, stated);
+  }
+
+  /** A job in format 3 as sites without that format can run it; empty for any other job. */
+  public static Optional<JobSpec> forOlderSites(JobSpec job) {
+    if (job.analysis() == null || !plan(job).has(AnalysisFormat.V3)) {
+      return Optional.empty();
+    }
+    ExternalConfig older =
+        Kinds.with(job.model().external(), "program", AnalysisFormat.V2.program());
+    return Optional.of(Kinds.with(job, "model", Kinds.with(job.model(), "external", older)));
   }
 
   /** Their length on the wire. */

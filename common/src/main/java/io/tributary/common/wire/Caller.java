@@ -97,6 +97,9 @@ public record Caller(
   /** The same for an analysis in format 2. */
   public static final String ANALYSES_2 = "analyses/2";
 
+  /** The same for survival curves in format 3. */
+  public static final String ANALYSES_3 = "analyses/3";
+
   /**
    * The same for a job that states {@code dataset}, {@code sites}, {@code purpose} or {@code
    * reference}.
@@ -110,6 +113,7 @@ public record Caller(
           MASKED_SUMS,
           ANALYSES,
           ANALYSES_2,
+          ANALYSES_3,
           BASE_MODELS,
           CHAT,
           CHAT_2,

@@ -6,6 +6,7 @@ import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.analysis.Analysis;
+import io.tributary.common.analysis.AnalysisFormat;
 import io.tributary.common.analysis.AnalysisPlan;
 import io.tributary.common.analysis.SiteRows;
 import io.tributary.common.analysis.SumFormat;
@@ -122,7 +123,8 @@ public final class SiteAnalysis<S> {
   }
 
   UsedRows usedRows() {
-    return UsedRows.of(job.analysis(), rows).in(job.dataset());
+    UsedRows used = UsedRows.of(job.analysis(), rows).in(job.dataset());
+    return SummedValues.plan(job).has(AnalysisFormat.V3) ? used.inFormat3() : used;
   }
 
   /** Whether small counts at this site keep a figure out of the result. */

@@ -75,6 +75,11 @@ record UsedRows(Map<String, RowSet> sets, @Nullable String curve, @Nullable Stri
         null);
   }
 
+  /** The same for curves in format 3, which shows other points than the earlier ones. */
+  UsedRows inFormat3() {
+    return new UsedRows(sets, curve + ", format 3", dataset);
+  }
+
   UsedRows in(@Nullable String name) {
     return new UsedRows(sets, curve, name);
   }
@@ -184,7 +189,7 @@ record UsedRows(Map<String, RowSet> sets, @Nullable String curve, @Nullable Stri
                 .anyMatch(name -> name.startsWith(EVENTS) && earlier.sets.containsKey(name));
     return few.isEmpty() && otherCurve
         ? Optional.of(
-            "its curves have another step or other groups, so their counts may differ by a few events from those")
+            "its curves have another step, other groups or another format, so their counts may differ by a few events from those")
         : few;
   }
 }

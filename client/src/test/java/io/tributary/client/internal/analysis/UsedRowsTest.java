@@ -75,6 +75,13 @@ class UsedRowsTest {
   }
 
   @Test
+  void aCurveThatIsRepeatedInTheNewFormatIsNoticed() {
+    UsedRows old = used(CURVE + "{step: 30, end: 360}", IntStream.range(0, 200));
+    assertThat(old.inFormat3().smallDifference(old, 10).orElseThrow()).contains("another format");
+    assertThat(old.inFormat3().smallDifference(old.inFormat3(), 10)).isEmpty();
+  }
+
+  @Test
   void aNewExportIsComparedByItsValuesInAnyOrder() {
     UsedRows before = used(CRUDE, IntStream.range(0, 200));
     assertThat(used(CRUDE, IntStream.range(0, 200).map(i -> 199 - i)).smallDifference(before, 10))

@@ -172,7 +172,7 @@ record SurvivalView(AnalysisRules rules, SurvivalCurves found) implements Findin
 
   @Override
   public String methods() {
-    return "We estimated the time (%s) to %s%s by the Kaplan-Meier method, with Greenwood's standard errors and pointwise %s confidence intervals on the log scale. Times were rounded up to a grid with steps of %s, and follow-up was censored at %s."
+    return "We estimated the time (%s) to %s%s by the Kaplan-Meier method, with Greenwood's standard errors and pointwise %s confidence intervals on the log scale. Times were rounded up to a grid with steps of %s, and follow-up was censored at %s. Numbers at risk count those who were followed beyond each time."
             .formatted(
                 rules.time(),
                 event(),

@@ -46,9 +46,9 @@ public record SurvivalCurves(
       List<AtRisk> numbersAtRisk) {}
 
   /**
-   * A curve at one time, as R's {@code summary(fit, times)} gives it.
+   * A curve at one time. The estimates are those of R's {@code summary(fit, times)}.
    *
-   * @param atRisk the rows whose time is this one or later; null if withheld
+   * @param atRisk the rows that are followed beyond this time, or at 0 all rows; null if withheld
    * @param events since the point before
    * @param censored since the point before; null if withheld
    * @param survival null only where format 1 has merged intervals
@@ -64,6 +64,6 @@ public record SurvivalCurves(
       @Nullable Double lower,
       @Nullable Double upper) {}
 
-  /** The rows whose time is this one or later; the count is null if withheld. */
+  /** The rows that are followed beyond a time, or at 0 all rows; the count is null if withheld. */
   public record AtRisk(double time, @Nullable Long count) {}
 }

@@ -1,6 +1,7 @@
 package io.tributary.common.analysis.survival;
 
 import io.tributary.common.analysis.Analysis;
+import io.tributary.common.analysis.AnalysisFormat;
 import io.tributary.common.analysis.AnalysisPlan;
 import io.tributary.common.analysis.FollowUp;
 import io.tributary.common.analysis.SiteRows;
@@ -15,6 +16,7 @@ import io.tributary.common.config.Checks;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.Word;
 import io.tributary.common.model.AnalysisRules;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -47,6 +49,8 @@ public final class KaplanMeier implements Analysis<KaplanMeier.State> {
   private final List<String> groups;
   private final double[] times; // 0, and then the end of each interval
   private final int siteLeastCell;
+  private final AnalysisFormat format;
+  private final int intervals;
 
   /** Checks the number of groups. */
   public KaplanMeier(AnalysisPlan plan) {
@@ -55,6 +59,10 @@ public final class KaplanMeier implements Analysis<KaplanMeier.State> {
     times =
         DoubleStream.concat(DoubleStream.of(0), DoubleStream.of(rules.grid().points())).toArray();
     siteLeastCell = rules.poolsCells() ? 1 : rules.cellBound();
+    format = plan.has(AnalysisFormat.V2) ? AnalysisFormat.V2 : AnalysisFormat.V3;
+    // A further interval has the rows at risk at the grid's end. A site that hides its own small
+    // cells does not send it, because it could cost the curve its last point.
+    intervals = times.length + (format == AnalysisFormat.V3 && siteLeastCell == 1 ? 1 : 0);
   }
 
   static List<String> groups(AnalysisRules rules) {
@@ -64,7 +72,7 @@ public final class KaplanMeier implements Analysis<KaplanMeier.State> {
   }
 
   private int cells() {
-    return 2 * groups.size() * times.length;
+    return 2 * groups.size() * intervals;
   }
 
   @Override
@@ -119,8 +127,8 @@ public final class KaplanMeier implements Analysis<KaplanMeier.State> {
 
   /** Each of the first times is an interval, and all later ones together are the last. */
   private List<Integer> cuts(int counted) {
-    return IntStream.rangeClosed(1, times.length)
-        .filter(cut -> cut <= counted || cut == times.length)
+    return IntStream.rangeClosed(1, intervals)
+        .filter(cut -> cut <= counted || cut == intervals)
         .boxed()
         .toList();
   }
@@ -129,7 +137,11 @@ public final class KaplanMeier implements Analysis<KaplanMeier.State> {
   public Site<State> at(SiteRows rows) {
     SiteCounts counts =
         new SiteCounts(
-            rules, rows, times, (time, point) -> FollowUp.isAfter(time, point, rules.grid()));
+            rules,
+            rows,
+            times,
+            intervals,
+            (time, point) -> FollowUp.isAfter(time, point, rules.grid()));
     long allowed =
         IntStream.range(0, times.length)
             .takeWhile(i -> counts.table().allows(i, i + 1, siteLeastCell))
@@ -180,7 +192,7 @@ public final class KaplanMeier implements Analysis<KaplanMeier.State> {
       return new Failed<>(obstacle.orElse("no row is complete. " + rows.warning().orElse("")));
     }
     Publication shown =
-        Publication.of(rules, table, DoubleStream.of(times).boxed().toList(), counted);
+        Publication.of(rules, table, DoubleStream.of(times).boxed().toList(), counted, format);
     return new Done<>(
         new State(counted, rows, shown, Publication.mayTest(rules, table) ? stratified : null));
   }
@@ -188,16 +200,22 @@ public final class KaplanMeier implements Analysis<KaplanMeier.State> {
   @Override
   public Findings findings(State state, List<String> sites) {
     int counted = Objects.requireNonNull(state.counted());
-    List<String> warnings =
-        counted == times.length
-            ? List.of()
-            : List.of(
-                "survival%s is withheld, with the medians and the unstratified test that need it, because a site has fewer than %s events or censorings in an interval. To get them, state analysis.cells: pooled%s"
-                    .formatted(
-                        counted > 1 ? " after time " + Word.of(times[counted - 1]) : "",
-                        rules.cellBound(),
-                        sites.size() > 2 ? " and privacy.masked: true" : ""));
-    return Objects.requireNonNull(state.shown())
-        .findings(rules, Objects.requireNonNull(state.rows()), state.stratified(), warnings);
+    List<String> warnings = new ArrayList<>();
+    if (counted < times.length) {
+      warnings.add(
+          "survival%s is withheld, with the medians and the unstratified test that need it, because a site has fewer than %s events or censorings in an interval. To get them, state analysis.cells: pooled%s"
+              .formatted(
+                  counted > 1 ? " after time " + Word.of(times[counted - 1]) : "",
+                  rules.cellBound(),
+                  sites.size() > 2 ? " and privacy.masked: true" : ""));
+    }
+    Publication shown = Objects.requireNonNull(state.shown());
+    if (format == AnalysisFormat.V2) {
+      shown = shown.withTrueNumbersAtRisk(rules.grid());
+      warnings.add(
+          "this job has the format of an earlier release, whose numbers at risk included those who had left during the step before. They are corrected where the result allows it, and else withheld: to get them, submit it again when all sites are upgraded");
+    }
+    return shown.findings(
+        rules, Objects.requireNonNull(state.rows()), state.stratified(), warnings);
   }
 }

@@ -1,6 +1,7 @@
 package io.tributary.common.analysis.survival;
 
 import io.tributary.common.analysis.Analysis;
+import io.tributary.common.analysis.AnalysisFormat;
 import io.tributary.common.analysis.AnalysisPlan;
 import io.tributary.common.analysis.SiteRows;
 import io.tributary.common.analysis.StateCodec;
@@ -115,7 +116,8 @@ public final class MergedIntervals implements Analysis<MergedIntervals.State> {
   @Override
   public Site<State> at(SiteRows rows) {
     SiteCounts counts =
-        new SiteCounts(rules, rows, points, (time, point) -> time - 4 * Math.ulp(time) > point);
+        new SiteCounts(
+            rules, rows, points, points.length, (time, point) -> time - 4 * Math.ulp(time) > point);
     return new Site<>() {
       @Override
       public List<Verdict> verdicts(int leastCell) {
@@ -189,7 +191,7 @@ public final class MergedIntervals implements Analysis<MergedIntervals.State> {
     List<Double> times = state.cuts().stream().map(cut -> points[cut - 1]).toList();
     int unmerged =
         (int) IntStream.range(0, times.size()).filter(i -> state.cuts().get(i) == i + 1).count();
-    Publication shown = Publication.of(rules, table, times, unmerged);
+    Publication shown = Publication.of(rules, table, times, unmerged, AnalysisFormat.V1);
     List<String> warnings = new ArrayList<>();
     warnings.add(
         "this job is of an earlier release, which rounds a time of 0 up to the first step and makes no allowance for rounding errors: submit it again to correct that");

@@ -1,5 +1,6 @@
 package io.tributary.common.analysis.survival;
 
+import io.tributary.common.analysis.AnalysisFormat;
 import io.tributary.common.analysis.EventCoding;
 import io.tributary.common.analysis.Verdict;
 import io.tributary.common.analysis.result.ChiSquaredTest;
@@ -8,10 +9,13 @@ import io.tributary.common.analysis.result.SurvivalCurves;
 import io.tributary.common.analysis.result.SurvivalCurves.AtRisk;
 import io.tributary.common.analysis.result.SurvivalCurves.Curve;
 import io.tributary.common.analysis.result.SurvivalCurves.Point;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.Word;
 import io.tributary.common.model.AnalysisRules;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -22,22 +26,25 @@ import org.jspecify.annotations.Nullable;
  * afterwards.
  */
 record Publication(List<Curve> curves, @Nullable ChiSquaredTest logRank) {
-  private static final int MAX_ROUND_TIMES = 8;
-
   /**
    * Publishes a table.
    *
-   * @param times at which its intervals end
+   * @param times at which its intervals end; a further interval has the rows beyond the last
    * @param counted how many of its first intervals are those of the grid; no estimate needs a later
    *     one
    */
-  static Publication of(AnalysisRules rules, LifeTable table, List<Double> times, int counted) {
+  static Publication of(
+      AnalysisRules rules,
+      LifeTable table,
+      List<Double> times,
+      int counted,
+      AnalysisFormat format) {
     List<String> groups = KaplanMeier.groups(rules);
     LogRank logRank = new LogRank(groups.size());
     for (int i = 0; i < counted; i++) {
       logRank.add(table.atRisk(i), table.events(i));
     }
-    boolean whole = counted == table.end();
+    boolean whole = counted == times.size();
     // Expected events add up to all events, and would give a withheld total away.
     boolean showsExpected = whole && !table.hasSmallCell(0, table.end(), rules.cellBound());
     return new Publication(
@@ -50,6 +57,8 @@ record Publication(List<Curve> curves, @Nullable ChiSquaredTest logRank) {
                         table,
                         g,
                         times.subList(0, counted),
+                        whole,
+                        format,
                         showsExpected ? table.events(0, counted, g) - logRank.excess(g) : null))
             .toList(),
         whole && mayTest(rules, table) ? logRank.test("log-rank") : null);
@@ -68,14 +77,23 @@ record Publication(List<Curve> curves, @Nullable ChiSquaredTest logRank) {
       LifeTable table,
       int group,
       List<Double> times,
+      boolean wholeGrid,
+      AnalysisFormat format,
       @Nullable Double expected) {
-    List<Integer> round =
-        roundTimes(rules.grid()).stream().map(times::indexOf).filter(i -> i >= 0).toList();
     List<Point> all = ProductLimit.points(table, group, times, rules.confidenceLevel());
     Thinning shown =
-        new Thinning(table, group, rules.cellBound(), round, ProductLimit.atOneHalf(all));
+        new Thinning(table, group, rules.cellBound(), times, ProductLimit.atOneHalf(all));
+    List<Integer> ticks;
+    if (format == AnalysisFormat.V2) {
+      ticks = indexes(ShownTimes.roundSteps(rules.grid()), times);
+      shown.chooseAsInFormat2(ticks);
+    } else {
+      ShownTimes wanted = ShownTimes.of(rules.grid());
+      ticks = indexes(wanted.ticks(), times);
+      shown.choose(indexes(wanted.preferred(), times));
+    }
     boolean fewEvents = Verdict.isSmall(table.events(0, table.end(), group), rules.cellBound());
-    boolean whole = table.atRisk(times.size(), group) == 0;
+    boolean whole = wholeGrid || table.atRisk(times.size(), group) == 0;
     List<Point> forMedian = fewEvents ? List.of() : all;
     long rows = table.atRisk(0, group);
     return new Curve(
@@ -93,22 +111,56 @@ record Publication(List<Curve> curves, @Nullable ChiSquaredTest logRank) {
             .toList(),
         Stream.concat(
                 Stream.of(new AtRisk(0, rows)),
-                round.stream().map(i -> new AtRisk(times.get(i), shown.atRisk(i))))
+                ticks.stream().map(i -> new AtRisk(times.get(i), shown.atRisk(i))))
             .toList());
   }
 
-  /** A few evenly spaced times of a grid. They do not depend on the data. */
-  private static List<Double> roundTimes(AnalysisRules.Grid grid) {
-    double[] points = grid.points();
-    int every =
-        IntStream.iterate(1, power -> 10 * power)
-            .flatMap(power -> IntStream.of(power, 2 * power, 5 * power))
-            .filter(steps -> points.length / steps <= MAX_ROUND_TIMES)
-            .findFirst()
-            .orElseThrow();
-    return IntStream.rangeClosed(1, points.length / every)
-        .mapToObj(i -> points[i * every - 1])
-        .toList();
+  private static List<Integer> indexes(List<Double> wanted, List<Double> times) {
+    return wanted.stream().map(times::indexOf).filter(i -> i >= 0).toList();
+  }
+
+  /**
+   * Corrects a result of format 2, which stored the rows at risk at the start of each interval.
+   * Those at its end follow only from its events and censorings, which a thinned curve withholds.
+   */
+  Publication withTrueNumbersAtRisk(AnalysisRules.Grid grid) {
+    return new Publication(curves.stream().map(curve -> corrected(curve, grid)).toList(), logRank);
+  }
+
+  private static Curve corrected(Curve curve, AnalysisRules.Grid grid) {
+    Map<Double, @Nullable Long> remaining = new HashMap<>(Map.of(0.0, curve.rows()));
+    for (Point point : curve.points()) {
+      Long entered = point.atRisk();
+      Long censored = point.censored();
+      if (entered != null && censored != null && point.time() < grid.end()) {
+        remaining.putIfAbsent(point.time(), entered - point.events() - censored);
+      }
+    }
+    return Kinds.with(
+        Kinds.with(
+            curve,
+            "points",
+            curve.points().stream().map(at -> withAtRisk(at, remaining.get(at.time()))).toList()),
+        "numbers-at-risk",
+        curve.numbersAtRisk().stream()
+            .map(
+                at ->
+                    Long.valueOf(0).equals(at.count())
+                        ? at
+                        : new AtRisk(at.time(), remaining.get(at.time())))
+            .toList());
+  }
+
+  private static Point withAtRisk(Point point, @Nullable Long count) {
+    return new Point(
+        point.time(),
+        count,
+        point.events(),
+        point.censored(),
+        point.survival(),
+        point.standardError(),
+        point.lower(),
+        point.upper());
   }
 
   /** The result, with these warnings after the usual ones. */

@@ -16,9 +16,18 @@ final class SiteCounts {
   private final LifeTable table;
   private final LogRank logRank;
 
-  /** Counts each row at the first of the points that its time is not after. */
+  /**
+   * Counts each row at the first of the points that its time is not after.
+   *
+   * @param intervals one more than the points if the rows beyond the last are counted apart; else
+   *     they count as censored at the last
+   */
   SiteCounts(
-      AnalysisRules rules, SiteRows all, double[] points, BiPredicate<Double, Double> isAfter) {
+      AnalysisRules rules,
+      SiteRows all,
+      double[] points,
+      int intervals,
+      BiPredicate<Double, Double> isAfter) {
     this.rules = rules;
     this.all = all;
     int groups = KaplanMeier.groups(rules).size();
@@ -29,7 +38,7 @@ final class SiteCounts {
     double[] event = rows.column(rules.event().name());
     double[] group =
         rules.group() == null ? new double[time.length] : rows.column(rules.group().name());
-    long[] counts = new long[2 * groups * points.length];
+    long[] counts = new long[2 * groups * intervals];
     long[] atRisk = new long[groups];
     int row = 0;
     int interval = points.length; // the longest follow-up comes first
@@ -41,7 +50,7 @@ final class SiteCounts {
         }
         int seen = interval < points.length ? (int) event[row] : 0;
         int g = (int) group[row];
-        counts[2 * (Math.min(interval, points.length - 1) * groups + g) + 1 - seen]++;
+        counts[2 * (Math.min(interval, intervals - 1) * groups + g) + 1 - seen]++;
         atRisk[g]++;
         events[g] += seen;
       }

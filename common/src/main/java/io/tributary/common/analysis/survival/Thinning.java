@@ -16,43 +16,56 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses which figures of one group's curve are shown, so that no count, and no difference of two,
- * is small. Times are named by their index in the life table.
+ * is small. Times are named by their index in the life table: the estimate i is at the end of
+ * interval i, and the number at risk i at its start.
  */
 final class Thinning {
   private final LifeTable table;
   private final int group;
   private final int least;
+  private final List<Double> times;
   private final boolean needed;
   private final List<Integer>
       toldAnyway; // times up to which the median or the total tells the events
   private final NavigableSet<Integer> estimates = new TreeSet<>();
   private final NavigableSet<Integer> atRisk = new TreeSet<>();
+  private int lead = 1; // from the index of an estimate to that of its number at risk
 
   /**
-   * Thins a curve, and prefers the numbers at risk at these round times to all others.
+   * Prepares a curve, of which nothing is chosen yet.
    *
+   * @param times at which the table's first intervals end
    * @param atOneHalf where survival is exactly one half, which the median then tells as an estimate
    *     does
    */
-  Thinning(
-      LifeTable table,
-      int group,
-      int least,
-      Collection<Integer> roundTimes,
-      OptionalInt atOneHalf) {
+  Thinning(LifeTable table, int group, int least, List<Double> times, OptionalInt atOneHalf) {
     toldAnyway =
         IntStream.concat(atOneHalf.stream(), IntStream.of(table.end() - 1)).boxed().toList();
     this.table = table;
     this.group = group;
     this.least = least;
+    this.times = times;
     needed = IntStream.range(0, table.end()).anyMatch(i -> hasSmallCell(i, i + 1));
-    if (needed) {
-      atRisk.addAll(List.of(0, table.end()));
-      roundTimes.forEach(this::offerAtRisk);
-      chooseEstimates(roundTimes);
-      estimates.forEach(this::offerAtRisk);
-      withholdImpliedCensorings();
-    }
+    atRisk.addAll(List.of(0, table.end()));
+  }
+
+  /** Takes these times in their order as far as the rules allow, and then fills the gaps. */
+  void choose(List<Integer> preferred) {
+    preferred.forEach(this::offerEstimate);
+    preferred.forEach(i -> offerAtRisk(i + 1));
+    fillEstimates(preferred);
+    estimates.forEach(i -> offerAtRisk(i + 1));
+    withholdImpliedCensorings(
+        Stream.concat(preferred.stream(), estimates.stream()).map(i -> i + 1).toList());
+  }
+
+  /** Chooses what a stored job must choose again, so that it ends with the same digest. */
+  void chooseAsInFormat2(List<Integer> ticks) {
+    lead = 0;
+    ticks.forEach(this::offerAtRisk);
+    fillEstimates(ticks);
+    estimates.forEach(this::offerAtRisk);
+    withholdImpliedCensorings(List.copyOf(atRisk));
   }
 
   private boolean isSmall(long count) {
@@ -63,20 +76,29 @@ final class Thinning {
     return isSmall(table.events(from, to, group)) || isSmall(table.censored(from, to, group));
   }
 
-  private void chooseEstimates(Collection<Integer> roundTimes) {
-    int end = table.end();
-    for (int from = 0, i = 0; i < end && table.atRisk(i, group) >= least; i++) {
-      long events = table.events(from, i + 1, group);
+  private void fillEstimates(Collection<Integer> fixedTimes) {
+    for (int i = 0; i < times.size(); i++) {
       // A flat stretch is shown at fixed times, because its true end would date the next event.
-      boolean due =
-          events >= least || (events == 0 && i > 0 && (i == end - 1 || roundTimes.contains(i)));
-      if (due
-          && fitsWhatIsTold(i)
-          && !isSmall(table.atRisk(0, group) - table.events(0, i + 1, group))
-          && fitsNumbersAtRisk(i)) {
-        estimates.add(i);
-        from = i + 1;
+      if (eventsSinceEstimate(i) > 0
+          || (i > 0 && (i == times.size() - 1 || fixedTimes.contains(i)))) {
+        offerEstimate(i);
       }
+    }
+  }
+
+  private long eventsSinceEstimate(int time) {
+    return table.events(Objects.requireNonNullElse(estimates.lower(time), -1) + 1, time + 1, group);
+  }
+
+  private void offerEstimate(int time) {
+    Integer later = estimates.higher(time);
+    if (table.atRisk(time, group) >= least
+        && !isSmall(eventsSinceEstimate(time))
+        && (later == null || !isSmall(table.events(time + 1, later + 1, group)))
+        && fitsWhatIsTold(time)
+        && !isSmall(table.atRisk(0, group) - table.events(0, time + 1, group))
+        && fitsNumbersAtRisk(time)) {
+      estimates.add(time);
     }
   }
 
@@ -110,10 +132,15 @@ final class Thinning {
     }
   }
 
-  /** Where the events so far are known, a number at risk tells the censorings so far. */
-  private void withholdImpliedCensorings() {
+  /**
+   * Where the events so far are known, a number at risk tells the censorings so far.
+   *
+   * @param order has the times of all numbers at risk, the most wanted first
+   */
+  private void withholdImpliedCensorings(List<Integer> order) {
     NavigableSet<Integer> known = new TreeSet<>(List.of(0, table.end()));
-    for (int time : atRisk.stream().filter(this::eventsAreImplied).toList()) {
+    for (int time :
+        order.stream().filter(atRisk::contains).filter(this::eventsAreImplied).toList()) {
       if (isApart(time, known, i -> table.censored(0, i, group))) {
         known.add(time);
       } else {
@@ -144,26 +171,29 @@ final class Thinning {
     return hasSmallCell(0, table.end()) ? null : table.events(0, table.end(), group);
   }
 
-  /** The number at risk at a time; null if it is withheld. */
-  @Nullable Long atRisk(int time) {
-    return needed && !atRisk.contains(time) ? null : table.atRisk(time, group);
+  /** The number at risk at the time of an estimate; null if it is withheld or was not counted. */
+  @Nullable Long atRisk(int estimate) {
+    int time = times.get(estimate) == 0 ? 0 : estimate + lead;
+    return time == table.end() || (needed && !atRisk.contains(time))
+        ? null
+        : table.atRisk(time, group);
   }
 
   /** The shown ones of a curve's points, with their estimates unchanged. */
   List<Point> of(List<Point> all) {
-    if (!needed) {
-      return all;
-    }
     List<Point> shown = new ArrayList<>();
     int from = 0;
-    for (int i : estimates.headSet(all.size())) {
+    for (int i = 0; i < all.size(); i++) {
+      if (needed && !estimates.contains(i)) {
+        continue;
+      }
       Point point = all.get(i);
       shown.add(
           new Point(
               point.time(),
               atRisk(i),
               table.events(from, i + 1, group),
-              null,
+              needed ? null : point.censored(),
               point.survival(),
               point.standardError(),
               point.lower(),

@@ -25,10 +25,15 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Holds curves under the disclosure rules against the textbook formulas on the pooled patients. */
 class KaplanMeierTest {
+  /** A patient who was followed beyond a grid's end has the time {@link #BEYOND}. */
   private record Patient(int time, int group, boolean died, int site) {}
+
+  private static final int BEYOND = Integer.MAX_VALUE;
 
   private static AnalysisPlan plan(int step, int end, int sites, String more) {
     return SummedRows.plan(
@@ -69,7 +74,7 @@ class KaplanMeierTest {
         .map(
             each ->
                 new Patient(
-                    Math.min(end, (each.time + step - 1) / step * step),
+                    each.time > end ? BEYOND : (each.time + step - 1) / step * step,
                     each.group,
                     each.died && each.time <= end,
                     each.site))
@@ -115,7 +120,11 @@ class KaplanMeierTest {
     return excess * excess / variance;
   }
 
-  private static void assertTrueOrWithheld(SurvivalCurves found, List<Patient> patients) {
+  private static long atRisk(List<Patient> patients, double time) {
+    return count(patients, each -> time == 0 || each.time > time);
+  }
+
+  private static void assertTrueOrWithheld(SurvivalCurves found, List<Patient> patients, int end) {
     for (Curve curve : found.curves()) {
       List<Patient> own =
           patients.stream().filter(each -> each.group == Integer.parseInt(curve.group())).toList();
@@ -127,9 +136,17 @@ class KaplanMeierTest {
         double[] right = exact.floorEntry(point.time()).getValue();
         events += point.events();
         assertThat(events).isEqualTo(count(own, each -> each.died && each.time <= point.time()));
-        assertThat(point.atRisk()).isIn(null, count(own, each -> each.time >= point.time()));
+        assertThat(point.atRisk()).isIn(null, atRisk(own, point.time()));
+        // Where the rows beyond the end are not counted apart, they are censored at the end.
+        boolean withLater = point.atRisk() == null && point.time() == end;
         assertThat(point.censored())
-            .isIn(null, count(own, each -> !each.died && each.time == point.time()));
+            .isIn(
+                null,
+                count(
+                    own,
+                    each ->
+                        !each.died
+                            && (each.time == point.time() || (withLater && each.time == BEYOND))));
         assertThat(point.survival()).isCloseTo(right[0], within(1e-12));
         if (right[0] > 0) {
           assertThat(point.standardError())
@@ -138,8 +155,7 @@ class KaplanMeierTest {
       }
       curve
           .numbersAtRisk()
-          .forEach(
-              at -> assertThat(at.count()).isIn(null, count(own, each -> each.time >= at.time())));
+          .forEach(at -> assertThat(at.count()).isIn(null, atRisk(own, at.time())));
       if (curve.median() != null || !curve.medianWithheld()) {
 
         assertThat(curve.median())
@@ -174,7 +190,7 @@ class KaplanMeierTest {
     for (Point point : curve.points()) {
       events += point.events();
       atRisk.put(point.time(), point.atRisk());
-      eventsBefore.put(point.time() + step, events);
+      eventsBefore.put(Math.max(point.time(), step / 4.0), events); // the count at 0 precedes them
       if (point.time() < firstCensoring) { // so far, survival is the share that is at risk
         atRisk.put(point.time() + step / 2.0, curve.rows() - events);
       }
@@ -221,7 +237,7 @@ class KaplanMeierTest {
         assertThat(found)
             .as("seed %d", seed)
             .satisfies(
-                any -> assertTrueOrWithheld(found, onGrid(patients, step, end)),
+                any -> assertTrueOrWithheld(found, onGrid(patients, step, end), end),
                 any ->
                     found
                         .curves()
@@ -239,7 +255,7 @@ class KaplanMeierTest {
         cohort(new Random(1), 900, 3, new double[] {60, 60}, new double[] {300, 36});
     SurvivalCurves pooled =
         (SurvivalCurves) SummedRows.findings(plan(2, 96, 3, "cells: pooled"), rows(patients));
-    assertTrueOrWithheld(pooled, onGrid(patients, 2, 96));
+    assertTrueOrWithheld(pooled, onGrid(patients, 2, 96), 96);
     assertThat(pooled.logRank().p()).isGreaterThan(0.05);
     assertThat(pooled.curves().get(0).points()).hasSizeGreaterThan(15);
 
@@ -259,7 +275,7 @@ class KaplanMeierTest {
     SurvivalCurves found =
         (SurvivalCurves) SummedRows.findings(plan(1, 5, 2, "least-cell: 1"), rows(patients));
     assertThat(found.times()).containsExactly(0.0, 1.0, 2.0, 3.0, 4.0, 5.0);
-    assertTrueOrWithheld(found, onGrid(patients, 1, 5));
+    assertTrueOrWithheld(found, onGrid(patients, 1, 5), 5);
   }
 
   @Test
@@ -282,6 +298,45 @@ class KaplanMeierTest {
       assertThat(alive)
           .hasSizeGreaterThan(10)
           .noneMatch(one -> alive.stream().anyMatch(other -> one > other && one - other < 10));
+    }
+  }
+
+  @Test
+  void thoseWhoLeftDuringAStepAreNotAtRiskAtItsEnd() throws IOException {
+    List<Patient> patients =
+        IntStream.range(0, 300)
+            .mapToObj(i -> new Patient(i < 200 ? 45 + i % 5 : 51 + i % 70, 0, i % 4 == 0, i % 3))
+            .toList();
+    for (String rules : List.of("cells: pooled", "least-cell: 1")) {
+      SurvivalCurves found =
+          (SurvivalCurves) SummedRows.findings(plan(50, 100, 3, rules), rows(patients));
+      assertThat(found.curves().get(0).numbersAtRisk())
+          .extracting(SurvivalCurves.AtRisk::count)
+          .containsExactly(300L, 100L, atRisk(patients, 100));
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"365, 5", "12, 1", "1, 1"})
+  void aThinnedCurveKeepsOneThreeAndFiveYears(int year, int step) throws IOException {
+    List<Patient> patients =
+        cohort(
+            new Random(4),
+            600,
+            3,
+            new double[] {9.0 * year, 7.0 * year},
+            new double[] {14.0 * year, 14.0 * year});
+    SurvivalCurves found =
+        (SurvivalCurves)
+            SummedRows.findings(plan(step, 14 * year, 3, "cells: pooled"), rows(patients));
+    assertTrueOrWithheld(found, onGrid(patients, step, 14 * year), 14 * year);
+    for (Curve curve : found.curves()) {
+      assertThat(curve.thinned()).isTrue();
+      assertNoSmallCount(curve, step, onGrid(patients, step, 14 * year));
+      assertThat(curve.points())
+          .filteredOn(point -> point.atRisk() != null)
+          .extracting(Point::time)
+          .contains(1.0 * year, 3.0 * year, 5.0 * year);
     }
   }
 

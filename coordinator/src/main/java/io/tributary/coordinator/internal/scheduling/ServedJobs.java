@@ -258,9 +258,13 @@ public final class ServedJobs implements Jobs {
     }
     requireServing();
     JobSpec job = SummedValues.inNewestFormat(StatedTimes.unmarked(submitted));
-    Submission submission =
-        new Submission(
-            job, given.fallbacks().stream().map(StatedTimes::unmarked).toList(), given.openKeys());
+    List<JobSpec> fallbacks =
+        job.analysis() == null
+            ? given.fallbacks().stream().map(StatedTimes::unmarked).toList()
+            : SummedValues.forOlderSites(job).stream()
+                .filter(any -> active.membership().isDeployed())
+                .toList();
+    Submission submission = new Submission(job, fallbacks, given.openKeys());
     submission.choices().forEach(this::requireRunnable);
     int queued = ledger.countJobs(Set.of(JobState.QUEUED));
     if (queued >= options.maxQueuedJobs()) {

@@ -45,6 +45,7 @@ public record SiteVersion(List<String> capabilities) {
                     job.analysis() != null && !SummedValues.plan(job).hasFirstFormat()
                         ? Caller.ANALYSES_2
                         : null,
+                    SummedValues.forOlderSites(job).isPresent() ? Caller.ANALYSES_3 : null,
                     job.model().base() != null ? Caller.BASE_MODELS : null,
                     job.finetunesOnImages() ? Caller.VISION : null,
                     statesImageKeys(job) ? Caller.VISION_2 : null,
