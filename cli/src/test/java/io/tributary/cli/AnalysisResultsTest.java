@@ -84,7 +84,7 @@ class AnalysisResultsTest extends ExampleFederation {
   @Test
   @Tag("slow")
   void treesAreScoredAndPredictDespiteMissingValues() throws IOException {
-    String simulation = simulation("trees --label status");
+    String simulation = simulation("trees --label status --covariates =smoker,follow_up");
     change("j.yaml", "count: 100", "count: 2");
     assertThat(run(0, simulation))
         .contains(

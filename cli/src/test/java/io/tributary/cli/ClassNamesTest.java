@@ -139,8 +139,8 @@ class ClassNamesTest {
       assertThat(classesOf(draft)).hasSize(2).endsWith(positive);
       assertThat(draft).contains("# assumed: the positive class is " + positive + why + ".");
     }
-    assertThat(work.run(0, command + " --analysis logistic"))
-        .contains("the event is label = " + positive + why + ";");
+    assertThat(work.run(why.isEmpty() ? 0 : 2, command + " --analysis logistic"))
+        .contains(why.isEmpty() ? "the event is label = " + positive + ";" : "--event " + positive);
   }
 
   @Test

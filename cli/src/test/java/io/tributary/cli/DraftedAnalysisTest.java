@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.within;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.AnalysisRules;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Random;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -41,7 +44,10 @@ class DraftedAnalysisTest extends ExampleFederation {
     assertThat(
             run(
                 0,
-                "job new --out ~j.yaml --label status --from " + data + " --analysis " + options))
+                "job new --out ~j.yaml --label status --event 2 --from "
+                    + data
+                    + " --analysis "
+                    + options))
         .contains("18 sites", "each site must set policy.pooled-cells: true");
     JsonNode outcome =
         json("simulate --job ~j.yaml --site-column inst --data " + data + simulation);
@@ -53,14 +59,16 @@ class DraftedAnalysisTest extends ExampleFederation {
     return outcome.at("/analysis/findings");
   }
 
-  /** The figures here and in the next test are those of R's package survival. */
+  /** The figures are R's, but for the log-rank statistic: that is the textbook's on 5-day steps. */
   @Test
   @Tag("slow")
   void lungAtItsEighteenSitesHasCurves() throws IOException {
     JsonNode found = lung("kaplan-meier --group sex", " --masks");
-    assertThat(found.get("curves")).allMatch(curve -> curve.get("points").size() >= 4);
+    assertThat(found.get("curves"))
+        .allMatch(curve -> curve.get("points").size() >= 3)
+        .allMatch(curve -> curve.get("points").findValuesAsText("time").contains("365.0"));
     assertThat(found.findValuesAsText("median")).containsExactly("270.0", "430.0");
-    assertThat(found.at("/logRank/statistic").asDouble()).isCloseTo(10.47894881, within(1e-6));
+    assertThat(found.at("/logRank/statistic").asDouble()).isCloseTo(10.31728167, within(1e-6));
   }
 
   @Test
@@ -96,7 +104,6 @@ class DraftedAnalysisTest extends ExampleFederation {
     "CNSR, 0, 1, '1, 0', true",
     "is_censored, no, yes, 'yes, no', true",
     "alive, false, true, 'true, false', true",
-    "cens, 0, 1, '0, 1', true",
     "censored, censored, dead, 'censored, dead', false",
     "died, 0, 1, '0, 1', false"
   })
@@ -106,6 +113,87 @@ class DraftedAnalysisTest extends ExampleFederation {
     String draft = run(0, "job new --from ~t.csv --analysis cox --label " + column);
     assertThat(draft).contains("values: [" + values + "]");
     assertThat(draft.contains("WARNING")).isEqualTo(warns);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "cox, status, Recurrence, Remission",
+    "kaplan-meier, status, 1, 2",
+    "cox, cens, 0, 1",
+    "logistic, befund, krank, unauffaellig"
+  })
+  void valuesThatDoNotTellTheEventAreAskedFor(
+      String method, String column, String event, String other) throws IOException {
+    table(
+        "age,time," + column, 90, i -> i % 37 + "," + i % 23 + "," + (i % 4 == 0 ? event : other));
+    String command = "job new --from ~t.csv --analysis " + method + " --label " + column;
+    assertThat(run(2, command)).contains("add --event " + event + " or --event " + other);
+    assertThat(run(0, command + " --event " + event))
+        .contains("values: [" + other + ", " + event + "]");
+    assertThat(run(2, command + " --event 7")).contains("--event is 7", event + " or " + other);
+  }
+
+  /** The treatment delays a relapse, which leads to death. No name says what a column holds. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "cox --time t2 --label s2 | 1 | t1 s1 why graft",
+        "cox --time t2 --label s2 | 30.4 | t1 s1 why graft",
+        "cox --time t1 --label s1 | 1 | t2 s2",
+        "logistic --label s2 | 1 | t1 s1 t2 why graft"
+      })
+  void laterColumnsAreOfferedButUsedOnlyIfNamed(String options, double unit, String later)
+      throws IOException {
+    Random random = new Random(1);
+    table(
+        "a,rx,t1,s1,t2,s2,why,graft",
+        400,
+        i -> {
+          int relapse = 1 + (int) (random.nextExponential() * (i % 2 == 0 ? 1_200 : 2_400));
+          int death = relapse + (int) (random.nextExponential() * 600);
+          int leaves = random.nextInt(900, 3_500);
+          return "%s,%s,%s,%s,%s,%s,%s,%s"
+              .formatted(
+                  random.nextInt(30, 80),
+                  i % 2,
+                  Math.round(100 * Math.min(relapse, leaves) / unit) / 100.0,
+                  relapse < leaves ? 1 : 0,
+                  Math.min(death, leaves),
+                  death < leaves ? 1 : 0,
+                  death < leaves ? "c" + random.nextInt(4) : "",
+                  death > 900 && random.nextBoolean() ? 1 : 0);
+        });
+    String command = "job new --from ~t.csv --analysis " + options;
+    String draft = run(0, command);
+    String[] names = later.split(" ");
+    assertThat(covariates(draft)).contains("a", "rx").doesNotContain(names);
+    for (String name : names) {
+      assertThat(draft).contains("left out: " + name + " (it may lie after the baseline");
+    }
+    assertThat(covariates(run(0, command + " --covariates " + names[0]))).containsExactly(names[0]);
+  }
+
+  private static List<String> covariates(String draft) {
+    return JobSpec.fromYaml(draft).analysis().covariates().stream()
+        .map(AnalysisRules.Variable::name)
+        .toList();
+  }
+
+  @Test
+  void subtypesWithLettersAreLevelsInTheirOrder() throws IOException {
+    table("subtype", 100, i -> List.of("10", "2", "4b", "1", "4a").get(i % 5));
+    assertThat(run(0, "job new --from ~t.csv --analysis table-one").replace("'", ""))
+        .contains("values: [1, 2, 4a, 4b, 10]");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"days, 53, 5, 5475", "zeit, 3.5, 1, 348", "months, 0.7, 0.5, 72", "t, 0.09, 0.05, 9"})
+  void wholeYearsLieOnADraftedGrid(String name, double apart, String step, String end)
+      throws IOException {
+    table(name + ",died", 100, i -> i * apart + "," + i % 2);
+    assertThat(run(0, "job new --from ~t.csv --analysis kaplan-meier --label died --time " + name))
+        .contains("{step: " + step + ", end: " + end + "}");
   }
 
   @ParameterizedTest

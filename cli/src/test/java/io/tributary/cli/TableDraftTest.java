@@ -59,6 +59,20 @@ class TableDraftTest {
   }
 
   @Test
+  void codesWithLettersAreACategoryButTyposAndBoundsAreNot() throws IOException {
+    assertThat(draft("k", i -> List.of("1", "2", "3a", "4", "5").get(i % 5)))
+        .contains("kind: category, values: [1, 2, 3a, 4, 5]")
+        .doesNotContain("no numbers");
+    for (IntFunction<Object> number :
+        List.<IntFunction<Object>>of(
+            i -> i == 7 ? "2o" : i % 5,
+            i -> i % 7 == 0 ? "<5" : 5 + i % 5,
+            i -> i < 4 ? "45y" : 30 + i % 40)) {
+      assertThat(draft("k", number)).contains("k, kind: number", "k has cells that are no numbers");
+    }
+  }
+
+  @Test
   void codesOfMissingValuesAreNamedAndSetNoRange() throws IOException {
     assertThat(draft("k", i -> i == 3 ? 999 : i == 4 ? -9 : 50 + i % 41))
         .contains("k has -9 and 999", "range: [50, 90]");

@@ -102,6 +102,7 @@ class StudyLeadIT {
     keys.press(TAB);
     keys.at("Job name", "risk");
     keys.at("Outcome column", "ill");
+    keys.at("Outcome values", "0, 1");
     keys.at("Column name", "<b>arm</b>" + TAB + "old, new");
     browser.await("Ready to start");
     keys.at("Start the job", ENTER);
@@ -139,6 +140,7 @@ class StudyLeadIT {
     newJob(4, "hazard");
     keys.at("Time column", "days");
     keys.at("Event column", "ill");
+    keys.at("Event values", "0, 1");
     keys.at("Column name", "<b>arm</b>" + TAB + "old, new");
     browser.await("Ready to start");
     keys.at("The job as YAML", DOWN.repeat(15) + "seed: ");

@@ -13,11 +13,9 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.AnalysisRules.Method;
 import io.tributary.common.model.KebabCase;
 import io.tributary.common.model.TreeRules;
-import java.math.BigDecimal;
-import java.math.MathContext;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -29,9 +27,6 @@ import java.util.stream.IntStream;
 final class AnalysisDraft {
   /** So few whole numbers may be the codes of a category. */
   private static final int MOST_CODES = 5;
-
-  /** Rounding up to so fine a grid hardly moves a median. */
-  private static final int GRID_STEPS = 100;
 
   private final Table table;
   private final AnalysisOptions asked;
@@ -69,7 +64,7 @@ final class AnalysisDraft {
     RepeatedIds.inAnalysis(table).forEach(warning -> lines.add(JobDraft.WARNING + warning));
     if (asked.method == Method.TABLE_ONE) {
       group();
-      listed("columns", chosen());
+      listed("columns", chosen(), Map.of());
       if (label != null && unused.stream().anyMatch(same(columns.named(label, "--label")))) {
         entry(take(label, "--label")).forEach(line -> lines.add("  " + line));
       }
@@ -108,7 +103,7 @@ final class AnalysisDraft {
   }
 
   private void trees(ColumnProfile label) {
-    if (isBinary(label)) {
+    if (isBinary(label) || asked.event != null) {
       event("outcome", label);
     } else if (label.isNumber()) {
       number("outcome", label);
@@ -124,8 +119,12 @@ final class AnalysisDraft {
 
   private void model(ColumnProfile label) {
     List<ColumnProfile> chosen = chosen(); // first, so that no guess takes one of them
+    ColumnProfile outcome = label;
+    Optional<ColumnProfile> time = Optional.empty();
     if (asked.isSurvival()) {
-      followUp(label);
+      FollowUp found = followUp(label);
+      outcome = found.event();
+      time = Optional.of(found.time());
     } else if (asked.method == Method.TREES) {
       trees(label);
     } else if (asked.method == Method.LOGISTIC) {
@@ -134,11 +133,22 @@ final class AnalysisDraft {
       number("outcome", label);
     }
     if (asked.method == Method.POISSON) {
-      exposure(label);
+      time = exposure(label);
     }
-    if (asked.method != Method.KAPLAN_MEIER) {
-      listed("covariates", chosen);
+    if (asked.method == Method.KAPLAN_MEIER) {
+      return;
     }
+    if (!chosen.isEmpty()) {
+      listed("covariates", chosen, Map.of());
+      return;
+    }
+    Map<Integer, String> later = LaterColumns.among(unused, outcome, time, columns.rows());
+    listed("covariates", chosen, later);
+    lines.add(
+        (later.isEmpty()
+                ? JobDraft.ASSUMED
+                : JobDraft.WARNING + "the table has later columns. Check that ")
+            + "the listed covariates were known at the baseline; take out any that came later, or name the right ones by --covariates");
   }
 
   private List<ColumnProfile> chosen() {
@@ -187,7 +197,9 @@ final class AnalysisDraft {
     return column.isNumber() && column.distinctNumbers() > 2;
   }
 
-  private void followUp(ColumnProfile label) {
+  private record FollowUp(ColumnProfile time, ColumnProfile event) {}
+
+  private FollowUp followUp(ColumnProfile label) {
     boolean labelIsTime = asked.time == null && isAmount(label) && ColumnRoles.TIME.suits(label);
     Supplier<UserErrorException> unclear =
         () ->
@@ -208,49 +220,39 @@ final class AnalysisDraft {
               + time.name()
               + ", but follow-up times run from 0: correct it, or name another --time");
     }
-    event(
-        "event",
+    ColumnProfile event =
         labelIsTime
             ? find(ColumnRoles.EVENT, null, "--label", AnalysisDraft::isBinary).orElseThrow(unclear)
-            : label);
+            : label;
+    event("event", event);
     group();
-    lines.add(asked.method == Method.KAPLAN_MEIER ? grid(time) : "proportional-hazards-test: true");
+    lines.add(
+        asked.method == Method.KAPLAN_MEIER
+            ? DraftGrid.line(time)
+            : "proportional-hazards-test: true");
+    return new FollowUp(time, event);
   }
 
-  /**
-   * The step is 1, 2 or 5 times a power of ten. The end is a multiple of ten steps, so that the job
-   * does not tell the longest follow-up.
-   */
-  private static String grid(ColumnProfile time) {
-    double longest = time.amounts().getMax();
-    BigDecimal rough =
-        new BigDecimal(Math.max(longest / GRID_STEPS, time.isWhole() ? 1 : 0), new MathContext(1));
-    int digit = rough.unscaledValue().intValue();
-    BigDecimal step = BigDecimal.valueOf(digit >= 5 ? 5 : Math.min(digit, 2), rough.scale());
-    BigDecimal end =
-        step.multiply(BigDecimal.valueOf(10 * (long) Math.ceil(longest / step.doubleValue() / 10)));
-    return "grid: {step: %s, end: %s}  # times are rounded up to a step, and censored at the end"
-        .formatted(step.toPlainString(), end.stripTrailingZeros().toPlainString());
-  }
-
-  private void exposure(ColumnProfile counts) {
+  private Optional<ColumnProfile> exposure(ColumnProfile counts) {
     if (!counts.isWhole() || counts.amounts().getMin() < 0) {
       throw columns.refused(
           "has fractions or negative numbers in "
               + counts.name()
               + ", but poisson needs counts: name another --label, or take --analysis linear");
     }
-    find(
+    Optional<ColumnProfile> exposure =
+        find(
             ColumnRoles.EXPOSURE,
             asked.exposure,
             "--exposure",
-            column -> isAmount(column) && column.amounts().getMin() > 0)
-        .ifPresentOrElse(
-            column -> number("exposure", column),
-            () ->
-                lines.add(
-                    JobDraft.ASSUMED
-                        + "all rows have the same time at risk; if not, name its column by --exposure"));
+            column -> isAmount(column) && column.amounts().getMin() > 0);
+    exposure.ifPresentOrElse(
+        column -> number("exposure", column),
+        () ->
+            lines.add(
+                JobDraft.ASSUMED
+                    + "all rows have the same time at risk; if not, name its column by --exposure"));
+    return exposure;
   }
 
   private void number(String key, ColumnProfile column) {
@@ -267,7 +269,9 @@ final class AnalysisDraft {
     if (asked.isSurvival()
         && column.values().equals(List.of("1"))
         && column.column().gaps() == 0
-        && EventCoding.of(column.name(), "1") == EventCoding.MARKS_EVENT) {
+        && (asked.event == null
+            ? EventCoding.of(column.name(), "1") == EventCoding.MARKS_EVENT
+            : asked.event.equals("1"))) {
       lines.add(key + ": {name: " + shortForm(column) + ", values: [0, 1]}");
       lines.add(
           JobDraft.WARNING
@@ -284,33 +288,9 @@ final class AnalysisDraft {
                   key,
                   asked.method));
     }
-    ClassOrder order = ClassOrder.of(column.values(), column.spellings(), ColumnRoles.EVENT_LAST);
-    List<String> levels = new ArrayList<>(order.classes());
-    EventCoding coding =
-        asked.isSurvival() ? EventCoding.of(column.name(), levels.get(1)) : EventCoding.MARKS_EVENT;
-    if (coding == EventCoding.MARKS_NO_EVENT) {
-      Collections.reverse(levels);
-    }
-    lines.add(key + ": " + category(column, levels));
-    String name = OneLine.of(column.name());
-    String guess =
-        switch (coding) {
-          case MARKS_EVENT ->
-              order.reason() == ClassOrder.Reason.NAME ? JobDraft.ASSUMED : JobDraft.WARNING;
-          case MARKS_NO_EVENT -> JobDraft.WARNING + name + " seems to mark the censored rows, so ";
-          case AMBIGUOUS ->
-              JobDraft.WARNING
-                  + "a column such as "
-                  + name
-                  + " marks the censored rows in some tables, and the events in others. Check that ";
-        };
-    lines.add(
-        guess
-            + "the event is %s = %s%s; if not, swap its values"
-                .formatted(
-                    name,
-                    levels.get(1),
-                    coding == EventCoding.MARKS_NO_EVENT ? "" : order.reason().clause));
+    EventChoice choice = EventChoice.of(column, asked);
+    lines.add(key + ": " + category(column, choice.levels()));
+    choice.remark().ifPresent(lines::add);
   }
 
   /** A name that looks like a number or a truth value needs quotes. */
@@ -333,8 +313,12 @@ final class AnalysisDraft {
     return "{name: " + shortForm(column) + ", values: " + JobDraft.words(levels) + "}";
   }
 
-  /** The chosen columns, or else all that are left and fit. */
-  private void listed(String key, List<ColumnProfile> chosen) {
+  /**
+   * The chosen columns, or else all that are left and fit.
+   *
+   * @param later why a column may lie after the baseline, by its index
+   */
+  private void listed(String key, List<ColumnProfile> chosen, Map<Integer, String> later) {
     List<String> entries = new ArrayList<>();
     chosen.forEach(column -> entries.addAll(entry(column)));
     if (chosen.isEmpty()) {
@@ -345,16 +329,31 @@ final class AnalysisDraft {
                     JobDraft.LEFT_OUT
                         + OneLine.of(column.name())
                         + " (it seems to name the sites, as simulate --site-column takes it)")
-                : columns.lines(column, () -> entry(column)));
+                : columns.lines(
+                    column,
+                    () ->
+                        later.containsKey(column.index())
+                            ? offer(column, later.get(column.index()))
+                            : entry(column)));
       }
       unused.clear();
     }
     if (entries.stream().allMatch(line -> line.startsWith("#"))) {
       throw columns.refused(
-          "has no column that seems fit for analysis." + key + ": name some by --covariates");
+          "has no column that seems fit for analysis."
+              + key
+              + (later.isEmpty() ? "" : " and known at the baseline")
+              + ": name some by --covariates");
     }
     lines.add(key + ":");
     entries.forEach(line -> lines.add("  " + line));
+  }
+
+  private List<String> offer(ColumnProfile column, String why) {
+    return List.of(
+        JobDraft.LEFT_OUT
+            + "%s (it may lie after the baseline: %s)".formatted(OneLine.of(column.name()), why),
+        "# " + entry(column).get(0) + "  # only if it was known at the baseline");
   }
 
   private List<String> entry(ColumnProfile column) {

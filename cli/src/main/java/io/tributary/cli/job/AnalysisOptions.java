@@ -19,7 +19,7 @@ final class AnalysisOptions {
       paramLabel = "COLUMN",
       split = ",",
       description =
-          "The covariates of a regression or of trees, or the columns of table-one. Default: all that seem fit.")
+          "The covariates of a regression or of trees, or the columns of table-one. Default: all that seem fit; a model leaves out those that may lie after the baseline.")
   List<String> covariates;
 
   @Option(
@@ -28,6 +28,13 @@ final class AnalysisOptions {
       description =
           "For cox and kaplan-meier: the follow-up time. Default: the one column with such a name.")
   String time;
+
+  @Option(
+      names = "--event",
+      paramLabel = "VALUE",
+      description =
+          "For cox, kaplan-meier, logistic and trees: which of the two values of --label is the event. Needed unless they tell, as 0 and 1 or alive and dead do.")
+  String event;
 
   @Option(
       names = "--exposure",
@@ -50,6 +57,9 @@ final class AnalysisOptions {
   /** Refuses an option that the method would ignore. */
   void check() {
     Usage.require(time == null || isSurvival(), "--time goes with --analysis cox or kaplan-meier");
+    Usage.require(
+        event == null || isSurvival() || method == Method.LOGISTIC || method == Method.TREES,
+        "--event goes with --analysis cox, kaplan-meier, logistic or trees");
     Usage.require(
         exposure == null || method == Method.POISSON, "--exposure goes with --analysis poisson");
     Usage.require(

@@ -1,6 +1,7 @@
 package io.tributary.cli.job;
 
 import io.tributary.client.data.Table;
+import io.tributary.client.data.cells.Numeral;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.cells.Words;
 import io.tributary.common.config.Word;
@@ -8,8 +9,10 @@ import io.tributary.common.model.Feature;
 import java.util.Arrays;
 import java.util.DoubleSummaryStatistics;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 
@@ -21,6 +24,18 @@ final class ColumnProfile {
   /** Least rows for each value of a category, in the mean. */
   private static final int ROWS_A_VALUE = 5;
 
+  /** A number with a subdivision, such as 3a, 1b2, 4ER+ or 3+. */
+  private static final Pattern CODE =
+      Pattern.compile("\\d{1,3}([ ._-]?\\p{L}[\\p{L}\\d+-]{0,5}|\\+{1,3})");
+
+  /** More different numbers are amounts, whatever stands between them. */
+  private static final int MAX_CODE_NUMBERS = 20;
+
+  /** Fewer cells with a subdivision are taken for typing errors. */
+  private static final int MIN_CODE_CELLS = 3;
+
+  private static final double MIN_CODE_SHARE = 0.005;
+
   private final Table table;
   private final int index;
   private final String jobName; // null unless the site's file has an entry for the column
@@ -30,6 +45,7 @@ final class ColumnProfile {
   private final DoubleSummaryStatistics amounts; // the numbers without those codes
   private final boolean ascends;
   private final int distinct;
+  private final boolean isNumber;
   private List<String> values;
 
   /** Looks at the numbers in the first {@code rows} rows. */
@@ -40,7 +56,7 @@ final class ColumnProfile {
     this.index = index;
     double[] numbers =
         IntStream.range(0, column().numbers().getCount() == 0 ? 0 : rows)
-            .mapToDouble(row -> wording == null ? table.number(row, index) : wording.number(row))
+            .mapToDouble(this::number)
             .filter(Double::isFinite)
             .toArray();
     ascends = IntStream.range(1, numbers.length).allMatch(i -> numbers[i - 1] < numbers[i]);
@@ -55,6 +71,27 @@ final class ColumnProfile {
     codes = MissingCodes.among(numbers, different);
     amounts =
         DoubleStream.of(numbers).filter(number -> !codes.contains(number)).summaryStatistics();
+    isNumber = sorted.length > words() && distinct > 1 && !holdsCodes();
+  }
+
+  /** Whether it is a category such as 1, 2, 3a, 3b. Unlike typing errors, its letters repeat. */
+  private boolean holdsCodes() {
+    if (words() == 0 || distinct > MAX_CODE_NUMBERS || !isWhole() || !isCategory()) {
+      return false;
+    }
+    LongSummaryStatistics coded =
+        Vocabulary.merged(spellings()).entrySet().stream()
+            .filter(value -> CODE.matcher(value.getKey()).matches())
+            .filter(value -> !Numeral.of(value.getKey()).isNumber())
+            .mapToLong(Map.Entry::getValue)
+            .summaryStatistics();
+    return coded.getSum() >= Math.max(MIN_CODE_CELLS, MIN_CODE_SHARE * sorted.length)
+        && coded.getSum() >= 2 * coded.getCount()
+        && 2 * coded.getSum() > words();
+  }
+
+  private double number(int row) {
+    return wording == null ? table.number(row, index) : wording.number(row);
   }
 
   Table.Column column() {
@@ -104,7 +141,7 @@ final class ColumnProfile {
   }
 
   boolean isNumber() {
-    return sorted.length > words() && distinct > 1;
+    return isNumber;
   }
 
   /** The values of a category, or the classes of a label. */
@@ -145,13 +182,13 @@ final class ColumnProfile {
   double[] sample(int[] rows, boolean asNumbers) {
     if (asNumbers) {
       return IntStream.of(rows)
-          .mapToDouble(row -> table.number(row, index))
+          .mapToDouble(this::number)
           .map(number -> codes.contains(number) ? Double.NaN : number)
           .toArray();
     }
     Vocabulary known = Vocabulary.ofValues(values());
     return IntStream.of(rows)
-        .mapToObj(table.texts(index))
+        .mapToObj(wording == null ? table.texts(index) : wording::word)
         .mapToInt(known::indexOf)
         .mapToDouble(at -> at < 0 ? Double.NaN : at)
         .toArray();

@@ -1,8 +1,8 @@
 package io.tributary.cli.job;
 
-import io.tributary.client.data.cells.Words;
 import java.util.Comparator;
 import java.util.List;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** What the names and values of columns suggest to an analysis. A draft states each such guess. */
@@ -17,13 +17,20 @@ enum ColumnRoles {
   /** These mean no event in a study, though a classifier may well look for them. */
   private static final Pattern NO_EVENT = Pattern.compile("(?i)lost.*|good");
 
-  /** Puts the likely reference first, and the likely event last. */
-  static final Comparator<String> EVENT_LAST =
+  private static final Pattern LEADING_NUMBER = Pattern.compile("-?\\d+");
+
+  /** Puts a value last if its name says that it is the event. */
+  static final Comparator<String> BY_MEANING =
       Comparator.comparingInt(
-              (String value) -> NO_EVENT.matcher(value).matches() ? -1 : ClassOrder.sign(value))
-          .thenComparingDouble(
-              value ->
-                  Words.key(value).matches("-?\\d+") ? Double.parseDouble(Words.key(value)) : 0);
+          value -> NO_EVENT.matcher(value).matches() ? -1 : ClassOrder.sign(value));
+
+  /** Puts the likely reference first and the likely event last, and 4a between 3 and 10. */
+  static final Comparator<String> EVENT_LAST =
+      BY_MEANING.thenComparingDouble(
+          value -> {
+            Matcher number = LEADING_NUMBER.matcher(value);
+            return number.lookingAt() ? Double.parseDouble(number.group()) : 0;
+          });
 
   private final Pattern names;
 

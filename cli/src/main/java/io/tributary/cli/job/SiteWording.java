@@ -39,6 +39,11 @@ final class SiteWording {
         + entry.offset();
   }
 
+  /** A row's cell in the job's words. */
+  String word(int row) {
+    return site.renamed(texts.apply(row));
+  }
+
   /** How many cells are neither numbers nor missing. */
   long words() {
     return IntStream.range(0, table.rows())

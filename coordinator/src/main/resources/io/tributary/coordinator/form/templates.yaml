@@ -136,7 +136,7 @@
         - {value: linear, label: 'Linear: a measurement'}
         - {value: poisson, label: 'Poisson: a count'}
     - {key: analysis.outcome.name, label: Outcome column, type: text, offers: columns}
-    - {key: analysis.outcome.values, label: Outcome values, type: list, value: '0, 1', hint: 'Two, the event last: healthy, ill', when: {analysis.method: [logistic]}}
+    - {key: analysis.outcome.values, label: Outcome values, type: list, hint: 'Two, the event last: 0, 1 or healthy, ill', when: {analysis.method: [logistic]}}
     - {key: analysis.exposure, label: Exposure column, type: text, offers: columns, optional: true, hint: Such as person-years., when: {analysis.method: [poisson]}}
     - {key: analysis.covariates, label: Covariates, type: columns, offers: columns, hint: 'For a category, list its levels with commas, the reference first: no, yes'}
     - &confidence {key: analysis.confidence, label: Confidence level, type: number, optional: true, advanced: true, hint: 'Default: 0.95'}
@@ -162,7 +162,7 @@
         - {value: kaplan-meier, label: Kaplan–Meier curves}
     - {key: analysis.time, label: Time column, type: text, offers: columns, hint: The length of follow-up.}
     - {key: analysis.event.name, label: Event column, type: text, offers: columns}
-    - {key: analysis.event.values, label: Event values, type: list, value: '0, 1', hint: 'Censored first, then the event.'}
+    - {key: analysis.event.values, label: Event values, type: list, hint: 'Censored first, then the event: 0, 1 or alive, dead. If 1 marks the censored rows: 1, 0'}
     - {key: analysis.covariates, label: Covariates, type: columns, offers: columns, hint: 'For a category, list its levels with commas, the reference first: no, yes', when: {analysis.method: [cox]}}
     - {key: analysis.grid.step, label: Interval, type: number, hint: 'In the unit of the time column, such as 30 for days.', when: &curves {analysis.method: [kaplan-meier]}}
     - {key: analysis.grid.end, label: End of follow-up, type: number, hint: Later times are censored., when: *curves}

@@ -64,6 +64,7 @@ class DraftTest {
     Template.named(template).fields().forEach(field -> values.put(field.key(), field.value()));
     values.putAll(TYPED);
     values.putAll(TABLE);
+    values.putAll(Map.of("analysis.outcome.values", "0, 1", "analysis.event.values", "0, 1"));
     values.putAll(changes);
     return Draft.ofForm(template, Json.MAPPER.valueToTree(values), Set.of("earlier"));
   }
@@ -174,6 +175,18 @@ survival   | analysis.time           | ''            | missing
             .analysis();
     assertThat(read.time()).isEqualTo(text);
     assertThat(read.event().values()).containsExactly("alive", text);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"regression, analysis.outcome.values", "survival, analysis.event.values"})
+  void theFormAsksWhichValueIsTheEvent(String template, String key) {
+    assertThat(Template.named(template).fields())
+        .filteredOn(field -> field.key().equals(key))
+        .singleElement()
+        .matches(field -> field.value() == null);
+    assertThat(draft(template, Map.of(key, "")).problems())
+        .extracting(Draft.Problem::field)
+        .containsExactly(key);
   }
 
   @Test
