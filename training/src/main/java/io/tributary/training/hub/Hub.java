@@ -74,7 +74,7 @@ public final class Hub {
   }
 
   /**
-   * Brings a model's configuration, tokenizer files and safetensors into the cache.
+   * Brings a model's configuration, tokenizer files and weights into the cache.
    *
    * @param revision a branch, tag or commit; null for {@code main}
    * @throws UserErrorException with the name, the cause and what to do
@@ -164,20 +164,22 @@ public final class Hub {
     SnapshotFetch fetch =
         new SnapshotFetch(new Repository(name, settings, web, backoff), cache, backoff, progress);
     boolean settled = cached && revision.equals(commit) && knowsEveryFile(cache, commit);
-    if (!settled && !settings.offline()) {
+    boolean online = !settings.offline();
+    if (!settled && online) {
       try {
         commit = fetch.smallFiles(revision);
       } catch (HubException e) {
         if (!cached || e.kind() != HubException.Kind.UNAVAILABLE) {
           throw e;
         }
+        online = false;
       }
     }
     beforeWeights.accept(cache.snapshot(commit));
     if (cached) {
       backoff.allow(patience); // the revision may have moved to weights that are not here
     }
-    fetch.weights(commit);
+    fetch.weights(commit, online);
     cache.remember(revision, commit);
     return new Snapshot(name, commit, cache.snapshot(commit));
   }

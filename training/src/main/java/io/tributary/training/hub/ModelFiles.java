@@ -6,6 +6,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.Json;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import io.tributary.training.pretrained.internal.formats.Modality;
+import io.tributary.training.pretrained.internal.formats.WeightFormat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,16 +14,12 @@ import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 
-/** Which files of a repository make a model. None of them is code or a pickle. */
+/** Which files of a repository make a model. None of them is code. */
 final class ModelFiles {
   static final String CONFIG = "config.json";
-  static final String WEIGHTS = "model.safetensors";
-  static final String INDEX = "model.safetensors.index.json";
 
   static final String ADAPTER_CONFIG = "adapter_config.json";
-  static final String ADAPTER_WEIGHTS = "adapter_model.safetensors";
 
   /** A model of images has this file in place of the tokenizer's files. */
   static final String PROCESSOR = "preprocessor_config.json";
@@ -50,11 +47,6 @@ final class ModelFiles {
           "1_Pooling/config.json",
           DENSE + CONFIG);
 
-  /** Looked for only to explain a refusal. */
-  static final List<String> PICKLES =
-      List.of("pytorch_model.bin", "pytorch_model.bin.index.json", "adapter_model.bin");
-
-  private static final Pattern SHARD = Pattern.compile("\\w[\\w.-]{0,200}\\.safetensors");
   private static final int MOST_INDEX_BYTES = 8 << 20;
   private static final int MOST_SHARDS = 1_000;
 
@@ -73,24 +65,30 @@ final class ModelFiles {
 
   /** Whether a snapshot has its configuration and all its weights. */
   static boolean usable(Path snapshot) throws IOException {
+    return usable(snapshot, WeightFormat.SAFETENSORS) || usable(snapshot, WeightFormat.PYTORCH);
+  }
+
+  /** The same with weights of one format. */
+  static boolean usable(Path snapshot, WeightFormat format) throws IOException {
     Predicate<String> there = file -> Files.isRegularFile(snapshot.resolve(file));
-    if (there.test(ADAPTER_CONFIG) && there.test(ADAPTER_WEIGHTS)) {
+    if (there.test(ADAPTER_CONFIG) && there.test(format.adapter())) {
       return true;
     }
     try {
       return there.test(CONFIG)
-          && (there.test(WEIGHTS)
-              || (there.test(INDEX) && shards(snapshot).stream().allMatch(there)));
+          && (there.test(format.whole())
+              || (there.test(format.index()) && shards(snapshot, format).stream().allMatch(there)));
     } catch (HubException badIndex) {
       return false;
     }
   }
 
   /** The files that a snapshot's index names. They become paths, so only plain names pass. */
-  static SortedSet<String> shards(Path snapshot) throws IOException, HubException {
-    Path index = snapshot.resolve(INDEX);
+  static SortedSet<String> shards(Path snapshot, WeightFormat format)
+      throws IOException, HubException {
+    Path index = snapshot.resolve(format.index());
     if (Files.size(index) > MOST_INDEX_BYTES) {
-      throw badIndex("has more than " + MOST_INDEX_BYTES + " bytes");
+      throw badIndex(format, "has more than " + MOST_INDEX_BYTES + " bytes");
     }
     SortedSet<String> shards = new TreeSet<>();
     try {
@@ -99,20 +97,24 @@ final class ModelFiles {
           .path("weight_map")
           .forEach(shard -> shards.add(shard.asText()));
     } catch (JsonProcessingException e) {
-      throw badIndex("is not JSON");
+      throw badIndex(format, "is not JSON");
     }
     if (shards.isEmpty() || shards.size() > MOST_SHARDS) {
-      throw badIndex("names %d shards but must name 1 to %d".formatted(shards.size(), MOST_SHARDS));
+      throw badIndex(
+          format, "names %d shards but must name 1 to %d".formatted(shards.size(), MOST_SHARDS));
     }
     for (String shard : shards) {
-      if (!SHARD.matcher(shard).matches()) {
-        throw badIndex("names '" + OneLine.of(shard) + "', which is not a plain NAME.safetensors");
+      if (!format.isShard(shard)) {
+        throw badIndex(
+            format,
+            "names '" + OneLine.of(shard) + "', which is not a plain NAME" + format.suffix());
       }
     }
     return shards;
   }
 
-  static HubException badIndex(String how) {
-    return HubException.invalid("its " + INDEX + " " + how + ". Choose another model or revision");
+  static HubException badIndex(WeightFormat format, String how) {
+    return HubException.invalid(
+        "its " + format.index() + " " + how + ". Choose another model or revision");
   }
 }

@@ -3,14 +3,22 @@ package io.tributary.training.hub;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.model.BaseModel;
 import io.tributary.training.natives.PlatformSupport;
+import io.tributary.training.pretrained.internal.formats.WeightFormat;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
 /** Completes one snapshot in the cache, asking the hub only for what the cache does not know. */
 final class SnapshotFetch {
+  private static final List<String> SAFETENSORS_FILES =
+      List.of(
+          WeightFormat.SAFETENSORS.whole(),
+          WeightFormat.SAFETENSORS.index(),
+          WeightFormat.SAFETENSORS.adapter());
+
   private final Repository repository;
   private final ModelCache cache;
   private final Backoff backoff;
@@ -65,26 +73,61 @@ final class SnapshotFetch {
     return config.commit();
   }
 
-  void weights(String commit) throws IOException, HubException {
-    if (cache.has(commit, ModelFiles.DENSE + ModelFiles.CONFIG)) {
-      obtain(commit, ModelFiles.DENSE + ModelFiles.WEIGHTS);
+  /**
+   * Fetches the weights in the first format that the hub has.
+   *
+   * @param online false if the cache has a usable snapshot, which must do
+   */
+  void weights(String commit, boolean online) throws IOException, HubException {
+    if (online
+        && cache.has(commit, ModelFiles.DENSE + ModelFiles.CONFIG)
+        && !obtain(commit, ModelFiles.DENSE + WeightFormat.SAFETENSORS.whole())) {
+      obtain(commit, ModelFiles.DENSE + WeightFormat.PYTORCH.whole());
     }
-    if (ModelFiles.usable(cache.snapshot(commit))) {
+    if (!online || hasPreferredWeights(commit)) {
       return;
     }
     obtain(commit, HistoryFile.NAME); // before the weights, which make the snapshot usable
-    Optional<RemoteFile> whole = repository.describe(commit, ModelFiles.WEIGHTS);
-    if (whole.isPresent()) {
-      downloadWeights(List.of(whole.get()), 0);
+    if (weights(commit, WeightFormat.SAFETENSORS)) {
       return;
     }
-    if (!obtain(commit, ModelFiles.INDEX)) {
-      adapterWeights(commit);
-      return;
+    if (!weights(commit, WeightFormat.PYTORCH)) {
+      throw HubException.invalid(
+          "it has neither %s nor %s. Choose a model or revision with one of them"
+              .formatted(WeightFormat.SAFETENSORS.whole(), WeightFormat.PYTORCH.whole()));
+    }
+    for (String file : SAFETENSORS_FILES) {
+      cache.markAbsent(commit, file);
+    }
+  }
+
+  /**
+   * Python may have cached PyTorch's file of a model that has safetensors too. Taking it would give
+   * the model another digest than on other machines.
+   */
+  private boolean hasPreferredWeights(String commit) throws IOException {
+    Path snapshot = cache.snapshot(commit);
+    return ModelFiles.usable(snapshot, WeightFormat.SAFETENSORS)
+        || (ModelFiles.usable(snapshot, WeightFormat.PYTORCH)
+            && SAFETENSORS_FILES.stream().allMatch(file -> cache.knownAbsent(commit, file)));
+  }
+
+  /** Returns whether the hub has weights of this format, which are then in the snapshot. */
+  private boolean weights(String commit, WeightFormat format) throws IOException, HubException {
+    if (ModelFiles.usable(cache.snapshot(commit), format)) {
+      return true;
+    }
+    Optional<RemoteFile> whole = repository.describe(commit, format.whole());
+    if (whole.isPresent()) {
+      downloadWeights(List.of(whole.get()), 0);
+      return true;
+    }
+    if (!obtain(commit, format.index())) {
+      return adapterWeights(commit, format);
     }
     List<RemoteFile> lacking = new ArrayList<>();
     long cachedBytes = 0;
-    for (String shard : ModelFiles.shards(cache.snapshot(commit))) {
+    for (String shard : ModelFiles.shards(cache.snapshot(commit), format)) {
       if (cache.has(commit, shard)) {
         cachedBytes += Files.size(cache.snapshot(commit).resolve(shard));
       } else {
@@ -92,19 +135,24 @@ final class SnapshotFetch {
             repository
                 .describe(commit, shard)
                 .orElseThrow(
-                    () -> ModelFiles.badIndex("names " + shard + ", which the hub does not have")));
+                    () ->
+                        ModelFiles.badIndex(
+                            format, "names " + shard + ", which the hub does not have")));
       }
     }
     downloadWeights(lacking, cachedBytes);
+    return true;
   }
 
-  private void adapterWeights(String commit) throws IOException, HubException {
-    Optional<RemoteFile> weights = repository.describe(commit, ModelFiles.ADAPTER_WEIGHTS);
+  private boolean adapterWeights(String commit, WeightFormat format)
+      throws IOException, HubException {
+    Optional<RemoteFile> weights = repository.describe(commit, format.adapter());
     if (weights.isEmpty() || !obtain(commit, ModelFiles.ADAPTER_CONFIG)) {
-      throw noSafetensors(commit);
+      return false;
     }
     obtain(commit, ModelFiles.ADAPTED_CONFIG);
     downloadWeights(List.of(weights.get()), 0);
+    return true;
   }
 
   /** The sizes of all files refuse a model that is too large, before the first of them comes. */
@@ -139,19 +187,5 @@ final class SnapshotFetch {
 
   private void download(RemoteFile file) throws IOException, HubException {
     new Download(file, repository, backoff, progress).into(cache);
-  }
-
-  private HubException noSafetensors(String commit) throws HubException {
-    for (String pickle : ModelFiles.PICKLES) {
-      if (repository.describe(commit, pickle).isPresent()) {
-        return HubException.invalid(
-            "its weights are only a pickle ("
-                + pickle
-                + "), which can run code and is never read."
-                + " Convert it to safetensors with save_pretrained, and name that directory");
-      }
-    }
-    return HubException.invalid(
-        "it has no " + ModelFiles.WEIGHTS + ". Choose a model or revision with safetensors");
   }
 }

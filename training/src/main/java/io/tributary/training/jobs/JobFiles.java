@@ -16,6 +16,7 @@ import io.tributary.training.hub.Snapshot;
 import io.tributary.training.peft.AdapterConfig;
 import io.tributary.training.pretrained.BaseImport;
 import io.tributary.training.pretrained.ChatFiles;
+import io.tributary.training.pretrained.internal.formats.LetterCase;
 import io.tributary.training.torch.TorchImport;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -153,9 +154,9 @@ public final class JobFiles {
 
   private static BaseImport fromWholeModel(
       UnresolvedJob job, Path directory, @Nullable String commit) {
-    return withHistory(
-        TorchImport.of(directory, job.from(), commit, job.classes(), job.head()),
-        Histories.ofExport(directory));
+    BaseImport base = TorchImport.of(directory, job.from(), commit, job.classes(), job.head());
+    LetterCase.warn(job.from(), directory);
+    return withHistory(base, Histories.ofExport(directory));
   }
 
   private static BaseImport withHistory(BaseImport base, Optional<ModelHistory> history) {
@@ -222,7 +223,7 @@ public final class JobFiles {
               .formatted(directory));
     } else if (!Files.exists(directory.resolve("config.json"))) {
       throw job.refused(
-          "model.from is the directory %s, which holds no whole model: name one with config.json and safetensors, a PEFT adapter, or a model of Tributary's"
+          "model.from is the directory %s, which holds no whole model: name one with config.json and weights, a PEFT adapter, or a model of Tributary's"
               .formatted(directory));
     }
     return fromWholeModel(job, directory, null);

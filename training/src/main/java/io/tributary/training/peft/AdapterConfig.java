@@ -2,6 +2,7 @@ package io.tributary.training.peft;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
+import io.tributary.training.pretrained.internal.formats.WeightFormat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -15,7 +16,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AdapterConfig {
   static final String FILE = "adapter_config.json";
-  static final String WEIGHTS = "adapter_model.safetensors";
   static final String ADVICE = "merge it with merge_and_unload of PEFT, and name the saved model";
   private static final String BASE = "base_model_name_or_path";
 
@@ -126,6 +126,11 @@ public final class AdapterConfig {
   /** The error for a base that cannot be used. */
   public RuntimeException refusedBase(String why) {
     return config.refused(BASE, why);
+  }
+
+  /** The file of its tensors, which may be missing. */
+  Path weights() {
+    return WeightFormat.find(path(""), WeightFormat::adapter);
   }
 
   Path path(String file) {

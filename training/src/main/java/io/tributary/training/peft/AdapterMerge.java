@@ -14,6 +14,7 @@ import io.tributary.training.pretrained.internal.formats.Malformed;
 import io.tributary.training.pretrained.internal.formats.SafetensorsFile;
 import io.tributary.training.pretrained.internal.formats.SourceFiles;
 import io.tributary.training.pretrained.internal.formats.TensorFile;
+import io.tributary.training.pretrained.internal.formats.WeightFormat;
 import io.tributary.training.pretrained.internal.heads.StatedClasses;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -52,11 +53,6 @@ public final class AdapterMerge {
   public static void write(
       AdapterConfig adapter, SourceFiles base, @Nullable List<String> classes, Path out)
       throws IOException {
-    if (!Files.exists(adapter.path(AdapterConfig.WEIGHTS))) {
-      throw Malformed.unsupported(
-          adapter.path(AdapterConfig.WEIGHTS),
-          "it is missing, and a pickle (adapter_model.bin) can run code and is never read: save the adapter as safetensors");
-    }
     HuggingFaceConfig ofBase = base.json(SourceFiles.CONFIG);
     if (ofBase.has("quantization_config")) {
       throw adapter.refusedBase("that model is quantized: name its original there");
@@ -71,7 +67,7 @@ public final class AdapterMerge {
             .keys();
     config.put("dtype", "float32").put("torch_dtype", "float32").remove("quantization_config");
     Files.createDirectories(out);
-    try (TensorFile changes = SafetensorsFile.open(adapter.path(AdapterConfig.WEIGHTS));
+    try (TensorFile changes = WeightFormat.open(adapter.weights());
         TensorFile stored = base.tensors()) {
       SortedMap<String, LazyTensor> tensors =
           new MergedTensors(adapter, changes, stored, config, base.readsImages()).all();
@@ -155,7 +151,7 @@ public final class AdapterMerge {
             .orElseThrow(
                 () ->
                     Malformed.unsupported(
-                        adapter.path(AdapterConfig.WEIGHTS),
+                        adapter.weights(),
                         "task_type is "
                             + adapter.task()
                             + " but there is no tensor classifier.weight or score.weight: "

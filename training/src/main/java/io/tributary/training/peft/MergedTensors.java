@@ -262,7 +262,7 @@ final class MergedTensors {
 
   private UserErrorException refused(String tensor, String why) {
     return Malformed.unsupported(
-        adapter.path(AdapterConfig.WEIGHTS),
+        adapter.weights(),
         "tensor %s %s: check that the adapter belongs to %s, or %s"
             .formatted(
                 Malformed.shown(tensor),

@@ -61,7 +61,7 @@ public final class BaseSource {
     return files.json(SourceFiles.CONFIG).keys().toString();
   }
 
-  /** Its weights. */
+  /** Its weights. Those of a directory may be PyTorch's files, and no safetensors yet. */
   public List<Shard> shards() {
     return files.weights().stream()
         .map(slice -> new Shard(slice.file().toAbsolutePath().toString(), slice.start()))

@@ -16,6 +16,7 @@ import io.tributary.common.store.NewTarget;
 import io.tributary.common.tensor.TensorSpec;
 import io.tributary.training.pretrained.internal.families.Families;
 import io.tributary.training.pretrained.internal.families.ImportChoices;
+import io.tributary.training.pretrained.internal.formats.LetterCase;
 import io.tributary.training.pretrained.internal.formats.SourceFiles;
 import io.tributary.training.pretrained.internal.heads.StatedClasses;
 import io.tributary.training.pretrained.internal.heads.TaskHead;
@@ -76,6 +77,7 @@ public record CheckpointImport(Path from, String name, String revision) {
     NewTarget.requireFreeDirectory(out);
     try {
       BaseImport base = base(options);
+      LetterCase.warn(name, from);
       TransformerConfig model =
           base.model()
               .edit()
@@ -106,6 +108,7 @@ public record CheckpointImport(Path from, String name, String revision) {
 
   /** Writes the flat import of this checkpoint, and returns its digest. */
   public String writeFlat(Path out, PretrainedModel flat) throws IOException {
+    LetterCase.warn(name, from);
     Optional<ModelHistory> history = Histories.ofExport(from);
     String digest = flat.write(out);
     keep(history, digest, out);

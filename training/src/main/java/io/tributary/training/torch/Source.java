@@ -36,4 +36,8 @@ record Source(
             ? null
             : List.of(vision.size().channels(), vision.size().height(), vision.size().width()));
   }
+
+  Source with(List<BaseSource.Shard> others) {
+    return new Source(config, others, head, outputs, tied, pooling, image);
+  }
 }

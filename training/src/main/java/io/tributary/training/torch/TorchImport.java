@@ -3,6 +3,7 @@ package io.tributary.training.torch;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.Architecture;
 import io.tributary.common.model.BaseModel;
@@ -10,6 +11,7 @@ import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
+import io.tributary.common.store.ScratchDirectory;
 import io.tributary.training.pretrained.BaseImport;
 import io.tributary.training.pretrained.BaseSource;
 import io.tributary.training.pretrained.Checkpoint;
@@ -21,7 +23,10 @@ import io.tributary.training.pretrained.internal.formats.ImageProcessor;
 import io.tributary.training.pretrained.internal.formats.Modality;
 import io.tributary.training.pretrained.internal.formats.SourceFiles;
 import io.tributary.training.pretrained.internal.heads.TaskHead;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -163,7 +168,13 @@ public final class TorchImport {
       BaseModel packed = files.measured(name, revision, head);
       Described described =
           DESCRIBED.computeIfAbsent(
-              List.of(packed.digest(), head), any -> describe(name, files, head, packed));
+              List.of(packed.digest(), head),
+              any ->
+                  describe(
+                      name,
+                      directory,
+                      Source.of(files, head.rules(), null, packed.vision()),
+                      head));
       TransformerConfig model = model(described, packed, head.rules(), files.tokenizerDigest());
       files.requireVocabulary(described.vocabulary());
       files.keep(model.base());
@@ -173,18 +184,34 @@ public final class TorchImport {
     }
   }
 
+  /** The engine never reads a pickle, so PyTorch's own files are converted for this question. */
   private static Described describe(
-      String name, BaseSource files, BaseSource.Head head, BaseModel packed) {
-    JsonNode answer =
-        ask(
-            name,
-            "describe",
-            Map.of(
-                "source",
-                Source.of(files, head.rules(), null, packed.vision()),
-                "keepsHead",
-                head.trained()));
-    return described(name, answer);
+      String name, Path directory, Source source, BaseSource.Head head) {
+    SourceFiles files = SourceFiles.in(directory);
+    if (!files.needsConversion()) {
+      return describe(name, source, head);
+    }
+    try (ScratchDirectory scratch = ScratchDirectory.create("base").unforced()) {
+      Path packed = scratch.path().resolve("converted");
+      try (OutputStream out = Files.newOutputStream(packed)) {
+        files.pack(out);
+      }
+      List<BaseSource.Shard> shards =
+          SourceFiles.packedIn(packed).weights().stream()
+              .map(slice -> new BaseSource.Shard(packed.toAbsolutePath().toString(), slice.start()))
+              .toList();
+      return describe(name, source.with(shards), head);
+    } catch (IOException e) {
+      throw UserErrorException.failed(
+          "%s cannot be converted to safetensors (%s): make room in the temporary directory"
+              .formatted(name, OneLine.of(e)),
+          e);
+    }
+  }
+
+  private static Described describe(String name, Source source, BaseSource.Head head) {
+    return described(
+        name, ask(name, "describe", Map.of("source", source, "keepsHead", head.trained())));
   }
 
   private static Described described(String name, JsonNode answer) {

@@ -129,10 +129,48 @@ class HubDownloadTest extends HubFixture {
   }
 
   @Test
-  void aPickleIsNamedAndNeverDownloaded() {
-    server.files.put("pytorch_model.bin", server.files.remove("model.safetensors"));
-    assertRefused("pickle", "safetensors");
-    assertThat(server.sent(".*GET.*bin", "Host")).isEmpty();
+  void withoutSafetensorsOnlyPyTorchsFileIsDownloadedAndThenNeedsNoRequest() {
+    server.files.remove("model.safetensors");
+    List.of("tf_model.h5", "flax_model.msgpack", "model.ckpt.index", "training_args.bin")
+        .forEach(file -> server.put(file, "other"));
+    assertRefused("neither model.safetensors nor pytorch_model.bin");
+    server.put("pytorch_model.bin", "weights");
+    Snapshot snapshot = fetch();
+    assertThat(snapshot.directory().toFile().list())
+        .containsExactlyInAnyOrder("config.json", "1_Pooling", "pytorch_model.bin");
+    server.requests.clear();
+    assertThat(hub().fetch(MockHub.NAME, snapshot.commit(), QUIET)).isEqualTo(snapshot);
+    assertThat(server.requests).isEmpty();
+  }
+
+  @Test
+  void safetensorsArePreferredEvenToAPyTorchFileThatPythonHasCached() throws IOException {
+    server.put("pytorch_model.bin", "weights");
+    Path snapshot = fetch().directory();
+    assertThat(server.sent(".*bin", "Host")).isEmpty();
+
+    Files.delete(snapshot.resolve("model.safetensors"));
+    Files.writeString(snapshot.resolve("pytorch_model.bin"), "weights");
+    environment.put("HF_HUB_OFFLINE", "1");
+    assertThat(fetch().directory().resolve("model.safetensors")).doesNotExist();
+    environment.remove("HF_HUB_OFFLINE");
+    assertWhole(fetch());
+  }
+
+  @Test
+  void shardsAndAdaptersComeInPyTorchsFormatToo() {
+    server.files.remove("model.safetensors");
+    server.put("pytorch_model.bin.index.json", Json.of(Map.of("weight_map", Map.of("a", "a.bin"))));
+    assertRefused("pytorch_model.bin.index.json names a.bin");
+    server.put("a.bin", "1");
+    Path snapshot = fetch().directory();
+    assertThat(snapshot.resolve("a.bin")).hasContent("1");
+
+    environment.put("HF_HOME", home.resolve("other").toString());
+    server.files.clear();
+    server.put("adapter_config.json", "{}");
+    server.put("adapter_model.bin", "2");
+    assertThat(fetch().directory().resolve("adapter_model.bin")).hasContent("2");
   }
 
   @Test
@@ -161,7 +199,9 @@ class HubDownloadTest extends HubFixture {
 
   private void index(String first, String second) {
     server.files.remove("model.safetensors");
-    server.put(ModelFiles.INDEX, Json.of(Map.of("weight_map", Map.of("a", first, "b", second))));
+    server.put(
+        "model.safetensors.index.json",
+        Json.of(Map.of("weight_map", Map.of("a", first, "b", second))));
   }
 
   @Test

@@ -155,7 +155,8 @@ class AdapterBaseTest {
     assertThatThrownBy(() -> job("adapter", ""))
         .hasMessageContaining("layers.9.self_attn.q_proj.weight is not in the base");
     Files.move(adapter.resolve("adapter_model.safetensors"), adapter.resolve("adapter_model.bin"));
-    assertThatThrownBy(() -> job("adapter", "")).hasMessageContaining("pickle");
+    assertThatThrownBy(() -> job("adapter", ""))
+        .hasMessageContaining("adapter_model.bin: is neither a zip file nor a pickle");
   }
 
   @Test

@@ -232,7 +232,8 @@ class ModelFromTest {
     assertThatThrownBy(() -> job("from: m", ""))
         .hasMessageContainingAll("model.safetensors", "fetch the file again");
     Files.move(weights, model.resolve("pytorch_model.bin"));
-    assertThatThrownBy(() -> job("from: m", "")).hasMessageContaining("pickle");
+    assertThatThrownBy(() -> job("from: m", ""))
+        .hasMessageContaining("pytorch_model.bin: is neither a zip file nor a pickle");
   }
 
   @Test

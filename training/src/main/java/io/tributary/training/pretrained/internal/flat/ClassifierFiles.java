@@ -7,8 +7,8 @@ import io.tributary.training.mapping.Placement;
 import io.tributary.training.pretrained.ImportOptions;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import io.tributary.training.pretrained.internal.formats.Malformed;
-import io.tributary.training.pretrained.internal.formats.SafetensorsFile;
 import io.tributary.training.pretrained.internal.formats.TensorFile;
+import io.tributary.training.pretrained.internal.formats.WeightFormat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -81,7 +81,8 @@ public final class ClassifierFiles {
     }
     float[] weight = new float[classes * width];
     float[] bias = new float[classes];
-    try (TensorFile file = SafetensorsFile.open(dense.resolve("model.safetensors"))) {
+    Path weights = WeightFormat.find(dense, WeightFormat::whole);
+    try (TensorFile file = WeightFormat.open(weights)) {
       file.read(
           "linear.weight",
           List.of((long) classes, (long) width),

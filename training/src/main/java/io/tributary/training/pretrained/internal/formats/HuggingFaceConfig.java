@@ -43,6 +43,7 @@ public final class HuggingFaceConfig {
   private final Path path;
   private final JsonNode root;
   private final Set<String> read = new HashSet<>();
+  private boolean completed;
 
   private HuggingFaceConfig(Path path, JsonNode root) {
     this.path = path;
@@ -80,12 +81,36 @@ public final class HuggingFaceConfig {
       if (root == null || !root.isObject()) {
         throw Malformed.file(path, "is not a JSON object");
       }
-      return new HuggingFaceConfig(path, root);
+      HuggingFaceConfig config = new HuggingFaceConfig(path, root);
+      config.completed = isFirstBert(root);
+      if (config.completed) {
+        config.keys().put("model_type", "bert");
+      }
+      return config;
     } catch (JsonProcessingException e) {
       throw Malformed.file(path, "is not valid JSON (" + e.getOriginalMessage() + ")", e);
     } catch (IOException e) {
       throw Malformed.file(path, "cannot be read (" + e.getMessage() + ")", e);
     }
+  }
+
+  /**
+   * Whether these are the keys of Google's BERT, from before there was a {@code model_type}.
+   * RoBERTa has one token type and pads with 1; ALBERT and ELECTRA have an {@code embedding_size}.
+   */
+  private static boolean isFirstBert(JsonNode keys) {
+    return !keys.has("model_type")
+        && keys.path("architectures").path(0).asText("BertModel").matches("Bert(Model|For\\w+)")
+        && keys.path("type_vocab_size").asInt() >= 2
+        && keys.path("pad_token_id").asInt() == 0
+        && keys.has("intermediate_size")
+        && !keys.has("embedding_size")
+        && !keys.has("auto_map");
+  }
+
+  /** Whether it has a {@code model_type} that its file lacks. */
+  boolean isCompleted() {
+    return completed;
   }
 
   public Path path() {

@@ -55,7 +55,8 @@ public record OnnxFile(TensorFile tensors, OnnxGraph graph) implements AutoClose
     }
     try {
       FileChannel channel = FileChannel.open(path, StandardOpenOption.READ);
-      return new OnnxFile(new TensorFile(path, channel, scanner.tensors()), scanner.graph());
+      return new OnnxFile(
+          new TensorFile(path, ByteSource.of(channel), scanner.tensors()), scanner.graph());
     } catch (IOException e) {
       throw Malformed.file(path, "cannot be read (" + e.getMessage() + ")", e);
     }

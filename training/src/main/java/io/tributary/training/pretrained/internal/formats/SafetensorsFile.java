@@ -9,14 +9,11 @@ import com.fasterxml.jackson.core.StreamReadFeature;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.training.pretrained.internal.formats.TensorFile.StoredTensor;
 import io.tributary.training.pretrained.internal.formats.TensorFile.StoredTensor.NumberType;
-import java.io.EOFException;
+import java.io.Closeable;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -39,7 +36,7 @@ public final class SafetensorsFile {
   private static final int LENGTH_BYTES = 8;
   private static final int MAX_DIMENSIONS = 8;
   private static final int MAX_TEXT = 64 * 1024;
-  private static final String METADATA = "__metadata__";
+  static final String METADATA = "__metadata__";
 
   private static final JsonFactory JSON =
       JsonFactory.builder()
@@ -93,16 +90,22 @@ public final class SafetensorsFile {
 
   /** The same of one that lies within another file, from a byte on and at most so long. */
   static TensorFile open(Path path, long start, long bytes) {
-    FileChannel channel = null;
+    if (!Files.isRegularFile(path)) {
+      throw Malformed.file(path, "is not a file");
+    }
     try {
-      if (!Files.isRegularFile(path)) {
-        throw Malformed.file(path, "is not a file");
-      }
-      channel = FileChannel.open(path, StandardOpenOption.READ);
-      TensorFile file =
-          new TensorFile(
-              path, channel, header(path, channel, start, Math.min(bytes, channel.size() - start)));
-      channel = null;
+      long size = Math.min(bytes, Files.size(path) - start);
+      return open(path, ByteSource.of(FileChannel.open(path)), start, size);
+    } catch (IOException e) {
+      throw Malformed.file(path, "cannot be read (" + e.getMessage() + ")", e);
+    }
+  }
+
+  /** The same of an open source, which it takes over. */
+  static TensorFile open(Path path, ByteSource source, long start, long size) {
+    TensorFile file = null;
+    try {
+      file = new TensorFile(path, source, header(path, source, start, size));
       return file;
     } catch (JsonProcessingException e) {
       throw Malformed.file(
@@ -110,11 +113,13 @@ public final class SafetensorsFile {
     } catch (IOException e) {
       throw Malformed.file(path, "cannot be read (" + e.getMessage() + ")", e);
     } finally {
-      closeQuietly(channel);
+      if (file == null) {
+        closeQuietly(source);
+      }
     }
   }
 
-  static void closeQuietly(FileChannel channel) {
+  static void closeQuietly(Closeable channel) {
     try {
       if (channel != null) {
         channel.close();
@@ -125,14 +130,11 @@ public final class SafetensorsFile {
   }
 
   private static Map<String, StoredTensor> header(
-      Path path, FileChannel channel, long start, long size) throws IOException {
+      Path path, ByteSource source, long start, long size) throws IOException {
     if (size < LENGTH_BYTES) {
       throw Malformed.file(path, "has " + size + " bytes, too few for a safetensors file");
     }
-    long length =
-        read(channel, start, LENGTH_BYTES)
-            .order(ByteOrder.LITTLE_ENDIAN)
-            .getLong(0); // unsigned there
+    long length = source.read(start, LENGTH_BYTES).getLong(); // unsigned there
     if (length < 2 || length > MAX_HEADER_BYTES) {
       throw Malformed.file(
           path,
@@ -146,21 +148,11 @@ public final class SafetensorsFile {
           path, "the header is said to have " + length + " bytes but the file has " + size);
     }
     long dataStart = LENGTH_BYTES + length;
-    byte[] json = read(channel, start + LENGTH_BYTES, (int) length).array();
+    byte[] json = source.read(start + LENGTH_BYTES, (int) length).array();
     SafetensorsFile reader = new SafetensorsFile(path, start + dataStart, size - dataStart);
     try (JsonParser parser = JSON.createParser(json)) {
       return reader.tensors(parser);
     }
-  }
-
-  private static ByteBuffer read(FileChannel channel, long from, int bytes) throws IOException {
-    ByteBuffer buffer = ByteBuffer.allocate(bytes);
-    while (buffer.hasRemaining()) {
-      if (channel.read(buffer, from + buffer.position()) < 0) {
-        throw new EOFException("it was cut while it was read");
-      }
-    }
-    return buffer;
   }
 
   private Map<String, StoredTensor> tensors(JsonParser parser) throws IOException {

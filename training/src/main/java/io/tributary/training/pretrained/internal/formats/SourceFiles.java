@@ -34,12 +34,10 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
- * The files of a Hugging Face model that are ever read: safetensors, JSON and the tokenizer's
- * texts. They lie in a directory, or packed in the one file of a base model:
+ * The files of a Hugging Face model that are ever read: weights, JSON and the tokenizer's texts.
+ * They lie in a directory, or packed in the one file of a base model:
  *
  * <pre>
  * "TRIBUTARY BASE 1\n", int32 count, count × (uint16 length, name, int64 bytes), then the contents
@@ -47,7 +45,8 @@ import java.util.stream.Stream;
  *
  * A model of images has {@code preprocessor_config.json} in place of a tokenizer, and the number 2.
  * Numbers are big-endian and files are in the order of their names, so that equal models have equal
- * digests.
+ * digests. PyTorch's files are packed as the safetensors that a {@link TorchFile} shows, and an old
+ * BERT's configuration with its {@code model_type}, so that every release reads the base model.
  */
 public final class SourceFiles {
   public static final String CONFIG = "config.json";
@@ -59,8 +58,8 @@ public final class SourceFiles {
   /** The name stays in a base model's file, and tells there that an adapter was merged. */
   public static final String MERGED_ADAPTER = "merged-adapter.safetensors";
 
-  private static final String WEIGHTS = "model.safetensors";
-  private static final String INDEX = WEIGHTS + ".index.json";
+  private static final String DENSE = "2_Dense/";
+  private static final String DENSE_WEIGHTS = DENSE + WeightFormat.SAFETENSORS.whole();
   private static final List<String> SMALL =
       List.of(
           CONFIG,
@@ -77,9 +76,8 @@ public final class SourceFiles {
           "sentence_bert_config.json",
           "config_sentence_transformers.json",
           "1_Pooling/config.json",
-          "2_Dense/config.json",
-          "2_Dense/model.safetensors");
-  private static final Pattern SHARD = Pattern.compile("\\w[\\w.-]{0,200}\\.safetensors");
+          DENSE + CONFIG,
+          DENSE_WEIGHTS);
   private static final byte[] MAGIC = "TRIBUTARY BASE 1\n".getBytes(StandardCharsets.US_ASCII);
   private static final byte[] MAGIC_OF_IMAGES =
       "TRIBUTARY BASE 2\n".getBytes(StandardCharsets.US_ASCII);
@@ -97,7 +95,12 @@ public final class SourceFiles {
 
   private final Path place;
   private final Map<String, Slice> slices = new TreeMap<>();
+
+  /** The slices that are PyTorch's files, and are read as the safetensors of their name. */
+  private final Set<String> converted = new TreeSet<>();
+
   private byte[] madeTokenizer; // where the source has only a vocabulary
+  private byte[] completedConfig; // where the source's has no model_type
 
   private SourceFiles(Path place) {
     this.place = place;
@@ -121,13 +124,17 @@ public final class SourceFiles {
   public static SourceFiles ofAnySize(Path directory) {
     SourceFiles files = new SourceFiles(directory);
     files.add(CONFIG);
-    if (Modality.of(files.json(CONFIG)) == Modality.IMAGES) {
+    HuggingFaceConfig config = files.json(CONFIG);
+    if (config.isCompleted()) {
+      files.completedConfig = config.keys().toString().getBytes(StandardCharsets.UTF_8);
+    }
+    if (Modality.of(config) == Modality.IMAGES) {
       requireProcessor(directory);
       files.add(PROCESSOR);
     } else {
       SMALL.stream().filter(name -> Files.exists(directory.resolve(name))).forEach(files::add);
     }
-    shards(directory).forEach(files::add);
+    files.addWeights();
     return files;
   }
 
@@ -166,35 +173,54 @@ public final class SourceFiles {
   }
 
   private void add(String name) {
+    slices.put(name, whole(name));
+  }
+
+  private Slice whole(String name) {
     Path file = place.resolve(name);
     if (!Files.isRegularFile(file)) {
       throw Malformed.file(file, "is not a file");
     }
-    slices.put(name, new Slice(file, 0, file.toFile().length()));
+    return new Slice(file, 0, file.toFile().length());
   }
 
-  private static Set<String> shards(Path directory) {
-    if (Files.exists(directory.resolve(WEIGHTS))) {
-      return Set.of(WEIGHTS);
-    } else if (!Files.exists(directory.resolve(INDEX))) {
-      if (Stream.of("pytorch_model.bin", "pytorch_model.bin.index.json")
-          .map(directory::resolve)
-          .anyMatch(Files::exists)) {
-        throw Malformed.unsupported(
-            directory,
-            "its weights are a pickle (pytorch_model.bin), which can run code and is never read: save them as safetensors, by save_pretrained of transformers");
-      }
-      return Set.of(WEIGHTS); // which is then reported as missing
+  private void addWeights() {
+    if (holds(WeightFormat.SAFETENSORS) || !holds(WeightFormat.PYTORCH)) {
+      shards(WeightFormat.SAFETENSORS).forEach(this::add);
+      return;
     }
-    HuggingFaceConfig index = HuggingFaceConfig.read(directory.resolve(INDEX));
+    for (String shard : shards(WeightFormat.PYTORCH)) {
+      addConverted(shard.replaceFirst("\\.bin$", WeightFormat.SAFETENSORS.suffix()), shard);
+    }
+    String dense = DENSE + WeightFormat.PYTORCH.whole();
+    if (has(DENSE + CONFIG) && !has(DENSE_WEIGHTS) && Files.exists(path(dense))) {
+      addConverted(DENSE_WEIGHTS, dense);
+    }
+  }
+
+  private void addConverted(String name, String source) {
+    slices.put(name, whole(source));
+    converted.add(name);
+  }
+
+  private boolean holds(WeightFormat format) {
+    return Files.exists(path(format.whole())) || Files.exists(path(format.index()));
+  }
+
+  private Set<String> shards(WeightFormat format) {
+    if (Files.exists(path(format.whole())) || !Files.exists(path(format.index()))) {
+      return Set.of(format.whole()); // which may then be reported as missing
+    }
+    HuggingFaceConfig index = HuggingFaceConfig.read(path(format.index()));
     Set<String> names = new TreeSet<>();
     index.group("weight_map").node().forEach(name -> names.add(name.asText()));
     if (names.isEmpty()
         || names.size() > MAX_FILES - SMALL.size()
-        || !names.stream().allMatch(SHARD.asMatchPredicate())) {
+        || !names.stream().allMatch(format::isShard)) {
       throw index.refused(
           "weight_map",
-          "it must name 1 to " + (MAX_FILES - SMALL.size()) + " files NAME.safetensors beside it");
+          "it must name 1 to %d files NAME%s beside it"
+              .formatted(MAX_FILES - SMALL.size(), format.suffix()));
     }
     return names;
   }
@@ -221,7 +247,7 @@ public final class SourceFiles {
       long at = channel.position();
       for (Map.Entry<String, Long> each : sizes.entrySet()) {
         if (!((images ? SMALL_OF_IMAGES : SMALL).contains(each.getKey())
-                || SHARD.matcher(each.getKey()).matches())
+                || WeightFormat.SAFETENSORS.isShard(each.getKey()))
             || each.getValue() < 0
             || each.getValue() > channel.size() - at) {
           throw Malformed.file(
@@ -246,11 +272,25 @@ public final class SourceFiles {
     Map<String, Slice> all = packedSlices();
     to.write(header(all));
     for (Map.Entry<String, Slice> each : all.entrySet()) {
-      if (each.getKey().equals(TOKENIZER)) {
-        to.write(read(TOKENIZER));
-      } else if (copy(each.getValue().file(), to) != each.getValue().bytes()) {
+      if (isPackedFromMemory(each.getKey())) {
+        to.write(read(each.getKey()));
+      } else if (write(each.getKey(), to) != each.getValue().bytes()) {
         throw Malformed.file(each.getValue().file(), "it was changed while it was read");
       }
+    }
+  }
+
+  private boolean isPackedFromMemory(String name) {
+    return name.equals(TOKENIZER) || (name.equals(CONFIG) && completedConfig != null);
+  }
+
+  private long write(String name, OutputStream to) throws IOException {
+    Path file = slices.get(name).file();
+    if (!converted.contains(name)) {
+      return copy(file, to);
+    }
+    try (TorchFile torch = TorchFile.open(file)) {
+      return torch.writeTo(to);
     }
   }
 
@@ -279,6 +319,15 @@ public final class SourceFiles {
     Map<String, Slice> all = new TreeMap<>(slices);
     if (!readsImages()) {
       all.computeIfAbsent(TOKENIZER, made -> new Slice(place, 0, read(made).length));
+    }
+    if (completedConfig != null) {
+      all.put(CONFIG, new Slice(path(CONFIG), 0, completedConfig.length));
+    }
+    for (String name : converted) {
+      Path file = slices.get(name).file();
+      try (TorchFile torch = TorchFile.open(file)) {
+        all.put(name, new Slice(file, 0, torch.length()));
+      }
     }
     return all;
   }
@@ -362,11 +411,18 @@ public final class SourceFiles {
         madeTokenizer = VocabularyTokenizer.of(this);
       }
       return madeTokenizer;
+    } else if (name.equals(CONFIG) && completedConfig != null) {
+      return completedConfig;
     } else if (slice == null || slice.bytes() > TokenizerFile.MAX_BYTES) {
       throw Malformed.file(
           path(name), "is missing, or has more than " + TokenizerFile.MAX_BYTES + " bytes");
     }
     try (FileChannel channel = FileChannel.open(slice.file())) {
+      if (converted.contains(name)) {
+        ByteArrayOutputStream safetensors = new ByteArrayOutputStream();
+        write(name, safetensors);
+        return safetensors.toByteArray();
+      }
       ByteBuffer content = ByteBuffer.allocate((int) slice.bytes());
       DurableFiles.readFully(channel, slice.start(), content, slice.file());
       return content.array();
@@ -392,8 +448,16 @@ public final class SourceFiles {
     return all;
   }
 
+  /** Whether the weights are safetensors only once they are packed. */
+  public boolean needsConversion() {
+    return !converted.isEmpty();
+  }
+
   public List<Slice> weights() {
-    return slices.keySet().stream().filter(SHARD.asMatchPredicate()).map(slices::get).toList();
+    return slices.keySet().stream()
+        .filter(WeightFormat.SAFETENSORS::isShard)
+        .map(slices::get)
+        .toList();
   }
 
   /** Opens the tensors of all shards. */
@@ -409,7 +473,9 @@ public final class SourceFiles {
     }
   }
 
-  private static TensorFile open(Slice shard) {
-    return SafetensorsFile.open(shard.file(), shard.start(), shard.bytes());
+  private TensorFile open(Slice shard) {
+    return needsConversion()
+        ? TorchFile.open(shard.file()).tensors()
+        : SafetensorsFile.open(shard.file(), shard.start(), shard.bytes());
   }
 }

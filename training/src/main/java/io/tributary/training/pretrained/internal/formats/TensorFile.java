@@ -3,11 +3,9 @@ package io.tributary.training.pretrained.internal.formats;
 import io.tributary.common.tensor.Float16;
 import io.tributary.training.kernels.Simd;
 import io.tributary.training.mapping.Placement;
-import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -26,14 +24,14 @@ public final class TensorFile implements AutoCloseable {
   private static final int BUFFER_BYTES = 256 * 1024;
 
   private final Path path;
-  private final List<FileChannel> channels = new ArrayList<>();
-  private final Map<String, FileChannel> channelOf = new HashMap<>();
+  private final List<ByteSource> channels = new ArrayList<>();
+  private final Map<String, ByteSource> channelOf = new HashMap<>();
   private final Map<String, StoredTensor> tensors;
   private final ByteBuffer buffer =
       ByteBuffer.allocate(BUFFER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
 
   /** Takes over an open channel. */
-  TensorFile(Path path, FileChannel channel, Map<String, StoredTensor> tensors) {
+  TensorFile(Path path, ByteSource channel, Map<String, StoredTensor> tensors) {
     this.path = path;
     this.tensors = new LinkedHashMap<>(tensors);
     channels.add(channel);
@@ -217,14 +215,10 @@ public final class TensorFile implements AutoCloseable {
     }
   }
 
-  private void fill(FileChannel channel, long from, int bytes) {
+  private void fill(ByteSource channel, long from, int bytes) {
     buffer.clear().limit(bytes);
     try {
-      while (buffer.hasRemaining()) {
-        if (channel.read(buffer, from + buffer.position()) < 0) {
-          throw new EOFException("it was cut while it was read");
-        }
-      }
+      channel.read(from, buffer);
     } catch (IOException e) {
       throw Malformed.file(path, "cannot be read (" + e.getMessage() + ")", e);
     }
@@ -233,7 +227,7 @@ public final class TensorFile implements AutoCloseable {
   @Override
   public void close() {
     try {
-      for (FileChannel channel : channels) {
+      for (ByteSource channel : channels) {
         channel.close();
       }
     } catch (IOException e) {

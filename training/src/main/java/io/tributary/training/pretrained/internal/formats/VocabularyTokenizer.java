@@ -42,7 +42,7 @@ final class VocabularyTokenizer {
   }
 
   private void wordPieces() {
-    requireClass("bert", "distilbert");
+    requireClass("bert", "distilbert", "electra", "megatron-bert");
     if (!settings.flag("do_basic_tokenize", true)) {
       throw settings.refused("do_basic_tokenize", "such a tokenizer needs its tokenizer.json");
     }
