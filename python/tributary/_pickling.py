@@ -81,13 +81,19 @@ def load(file: IO[bytes]) -> Iterator[Any]:
 def is_users(module: object) -> bool:
     """Whether it is a module in Python, and of no library."""
     variables = getattr(module, "__dict__", {})
-    file, package = variables.get("__file__"), str(variables.get("__name__")).partition(".")[0]
-    if not isinstance(file, str) or not file.endswith(".py") or package == "tributary":
+    file = variables.get("__file__")
+    return isinstance(file, str) and _is_users_file(str(variables.get("__name__")), file)
+
+
+@functools.cache  # a run asks many times, about thousands of modules
+def _is_users_file(name: str, file: str) -> bool:
+    package = name.partition(".")[0]
+    if not file.endswith(".py") or package == "tributary":
         return False
     path = Path(file)
     if {"site-packages", "dist-packages"} & set(path.parts) or path.is_relative_to(_STANDARD_LIBRARY):
         return False
-    depth = variables["__name__"].count(".") + (path.name == "__init__.py")
+    depth = name.count(".") + (path.name == "__init__.py")
     return not _is_library(package, path.parents[min(depth, len(path.parents) - 1)])
 
 
