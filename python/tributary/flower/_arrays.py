@@ -20,6 +20,7 @@ Arrays = dict[str, NDArray[Any]]
 
 _TENSOR_NAME = re.compile(r"\w[\w./:-]{0,127}", re.ASCII)
 _MOST_EXACT_INTEGER = 2**24  # in float32
+_MAX_TENSORS, _MAX_DIMENSIONS = 4096, 8  # see ExternalConfig in Java
 
 
 def read(source: Any) -> Arrays:
@@ -63,7 +64,11 @@ class Slot(NamedTuple):
 
 def slots_of(arrays: Arrays) -> list[Slot]:
     if not any(array.size for array in arrays.values()):
-        raise _core.Error("the initial parameters are empty: give initial_parameters=")
+        raise Unsupported("the initial parameters are empty: give initial_parameters=")
+    if (count := sum(array.size > 0 for array in arrays.values())) > _MAX_TENSORS:
+        raise Unsupported(f"the model has {count} arrays, but a job takes at most {_MAX_TENSORS}")
+    if deep := [key for key, array in arrays.items() if array.size and array.ndim > _MAX_DIMENSIONS]:
+        raise Unsupported(f"array {deep[0]} has more than the {_MAX_DIMENSIONS} dimensions that a job takes")
     named = all(map(_TENSOR_NAME.fullmatch, arrays))
     return [
         Slot(key, key if named else str(index), array.dtype.name, list(array.shape))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import copy
 import inspect
 from collections.abc import Callable, Collection
@@ -15,6 +16,7 @@ from tributary import _core
 from tributary._pickling import ModuleState
 
 from ._errors import Unsupported
+from ._generators import Generators
 from ._project import Project
 
 _CLIENTS = (NumPyClient, Client)
@@ -34,6 +36,7 @@ class ClientCode:
     def __init__(self, given: Any, unused: Collection[str]) -> None:
         self.given, self.unused = given, list(unused)
         self.origin: tuple[Project, int] | None = None  # and the seed under which it was imported
+        self.generators = Generators()  # only a simulation uses them
         self.count = len(given) if isinstance(given, (list, tuple)) else None
         self.instances = list(given) if self.count else [given] if isinstance(given, _CLIENTS) else []
         self._of_node: dict[int, Any] = {}
@@ -59,19 +62,26 @@ class ClientCode:
             self.parts = [getattr(one, "numpy_client", one) for one in self.instances or [given]]
 
     @staticmethod
-    def imported(project: Project, unused: Collection[str], seed: int, *_callers_modules: object) -> ClientCode:
+    def imported(project: Project, unused: Collection[str], seed: int, generators: Generators) -> ClientCode:
         """Of a new import, which has nothing of an earlier run."""
-        _core._seed(seed)
-        code = ClientCode(project.load_anew(project.client), unused)
-        code.origin = project, seed
+        generators.seed(seed)
+        with generators.watching():
+            code = ClientCode(project.load_anew(project.client), unused)
+        code.origin, code.generators = (project, seed), generators
         return code
 
     def __reduce_ex__(self, protocol: Any) -> Any:
         """A worker imports a directory's app itself, and so shares no global with its server side."""
+        generators = Generators(self.generators.respects_app)
         if not self.origin:
-            return super().__reduce_ex__(protocol)
+            return _arriving, (generators,), {**vars(self), "generators": generators}
         project, seed = self.origin
-        return ClientCode.imported, (project, self.unused, seed, *map(ModuleState, project.callers_modules()))
+        modules = [ModuleState(module) for module in project.callers_modules()]
+        return _arriving, (generators,), (project, self.unused, seed, generators, modules)
+
+    def __setstate__(self, state: Any) -> None:
+        vars(self).pop("_importing").close()
+        vars(self).update(state if isinstance(state, dict) else vars(ClientCode.imported(*state[:4])))
 
     def require_coordinated(self) -> None:
         if self.obstacle:
@@ -110,6 +120,14 @@ class ClientCode:
             return client.to_client()
 
         return client_fn
+
+
+def _arriving(generators: Generators) -> ClientCode:
+    """A worker imports the user's modules while it unpickles the client's state, and they may seed."""
+    code, importing = object.__new__(ClientCode), contextlib.ExitStack()
+    importing.enter_context(generators.watching())
+    vars(code)["_importing"] = importing
+    return code
 
 
 def _called(factory: Callable[..., Any], context: Context) -> Any:

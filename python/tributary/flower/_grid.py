@@ -58,9 +58,8 @@ class Sites:
         file = self.states / f"{node}.state"
         state = pickle.loads(file.read_bytes()) if file.exists() else RecordDict()
         context = Context(self.run_id, node, dict(self.nodes[node - 1]), state, dict(self.run_config))
-        _core._seed(seed)
         try:
-            with _leftovers.client_call():
+            with self.code.generators.call(seed), _leftovers.client_call():
                 reply = self.code.app(message, context)
             if not isinstance(reply, Message):
                 raise _core.Error(f"the app returned a {type(reply).__name__}, but must return a Message")
@@ -117,7 +116,7 @@ class SimulatedGrid(Grid):
         self._sent: Counter[tuple[int, str, int]] = Counter()
         self._replies: dict[str, Message] = {}
         self._answered, self._told, self._spoke = 0, 0, time.monotonic()
-        self.used = False
+        self.used, self.is_parallel = False, options.workers > 1
         self.failure: BaseException | None = None  # once there is one, no message is delivered
 
     def set_run(self, run: Any) -> None:

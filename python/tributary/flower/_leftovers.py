@@ -39,7 +39,7 @@ def warn_of_filled_caches(parts: list[Any], modules: Iterable[ModuleType]) -> No
         warnings.warn(
             f"the client's caches are already filled before this run: {', '.join(names)}. The sites will use what"
             " they hold, such as the partitions for another number of sites. Empty them first, unless you mean that",
-            stacklevel=4,
+            stacklevel=5,
         )
 
 

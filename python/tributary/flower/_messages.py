@@ -15,7 +15,7 @@ from tributary import _core
 from . import _arrays, _leftovers, _versions
 from ._arrays import Arrays
 from ._client import ClientCode
-from ._errors import Unsupported
+from ._errors import ErrorReply, Unsupported
 from ._settings import Config, Settings
 
 legacy = _versions.module("flwr.compat.common.recorddict_compat", "flwr.common.recorddict_compat")
@@ -45,7 +45,7 @@ def initial_parameters(code: ClientCode, context: Context) -> Arrays:
     question = legacy.getparametersins_to_recorddict(common.GetParametersIns({}))
     result = legacy.recorddict_to_getparametersres(_send(code, context, "get_parameters", 0, question), False)
     if result.status.code != common.Code.OK:
-        raise _core.Error(f"get_parameters answered {result.status.code.name}: give initial_parameters=")
+        raise Unsupported(f"get_parameters answered {result.status.code.name}: give initial_parameters=")
     return _arrays.read(result.parameters)
 
 
@@ -89,8 +89,8 @@ def _send(code: ClientCode, context: Context, action: str, server_round: int, co
         reply = code.app(Message(content=content, metadata=metadata), context)  # type: ignore[call-overload]
     if not isinstance(reply, Message):
         raise Unsupported(f"{action} returned a {type(reply).__name__}, but must return a Message")
-    if reply.has_error():  # the app's own words may hold data, so they are no refusal
-        raise _core.Error(f"{action} replied with error {reply.error.code}: {reply.error.reason}")
+    if reply.has_error():
+        raise ErrorReply(f"{action} replied with error {reply.error.code}: {reply.error.reason}")
     return reply.content
 
 

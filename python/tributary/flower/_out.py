@@ -18,6 +18,19 @@ from ._settings import Config, to_json
 
 _IDENTITY = "strategy.json"
 _FORMAT = 1
+_ATTEMPT = "first-attempt"
+
+
+def is_claimed(out: Path) -> bool:
+    return (out / _IDENTITY).exists() or (out / _ATTEMPT).exists()
+
+
+def set_aside(out: Path) -> None:
+    """Keeps what the coordinator has written, but not where its report would pass for that of the whole run."""
+    entries = list(out.iterdir())
+    (out / _ATTEMPT).mkdir()
+    for entry in entries:
+        entry.rename(out / _ATTEMPT / entry.name)
 
 
 def claim(out: Path, study: Config) -> None:
@@ -29,7 +42,7 @@ def claim(out: Path, study: Config) -> None:
             if other := [key for key in wanted if found.get(key) != wanted[key]]:
                 raise _core.Error(f"{out} holds another simulation, which differs in {other[0]}: name another out=")
             print(f"An app's own strategy cannot resume, so the run in {out} starts again.", file=sys.stderr)
-        elif out.exists() and any(out.iterdir()):
+        elif out.exists() and any(entry.name != _ATTEMPT for entry in out.iterdir()):
             raise _core.Error(f"{out} holds something else: name an empty or new directory as out=")
         else:
             write_whole(file, json.dumps(wanted).encode())

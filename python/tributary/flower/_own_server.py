@@ -61,7 +61,7 @@ class OwnServer:
 
             for base, names in _WATCHED.items():
                 patch(base, "__getattribute__", self._lookup(names))
-            futures = SimpleNamespace(ThreadPoolExecutor=concurrent.futures.ThreadPoolExecutor, wait=self._wait)
+            futures = SimpleNamespace(ThreadPoolExecutor=self._pool, wait=self._wait)
             patch(_legacy_server, "concurrent", SimpleNamespace(futures=futures))
             patch(_sampling, "sleep", self._too_few)
             patch(
@@ -91,6 +91,10 @@ class OwnServer:
         if manager.num_available() < count:
             self._too_few(0)
         return True
+
+    def _pool(self, max_workers: int | None) -> concurrent.futures.ThreadPoolExecutor:
+        """A single worker takes the sites in order, since they may draw from one generator."""
+        return concurrent.futures.ThreadPoolExecutor(max_workers if self.grid.is_parallel else 1)
 
     def _wait(self, fs: Iterable[Any], timeout: float | None = None) -> tuple[list[Any], set[Any]]:
         """Flower takes replies in the order of their addresses in memory, which would change a sum's last bits."""

@@ -21,7 +21,7 @@ from tributary._files import write_whole
 from . import _arrays, _job, _messages
 from ._arrays import Arrays
 from ._client import ClientCode
-from ._errors import Unsupported
+from ._errors import ErrorReply, Unsupported
 from ._messages import Reply
 from ._results import Journal, columns
 from ._settings import Config, Settings, checked
@@ -202,8 +202,11 @@ class SimulatedPipes(_AppPipes):
         return not self.settings.live or self.node_id in self.journal.orders(server_round)["evaluators"]
 
     def ask(self, action: str, server_round: int, tensors: Arrays) -> Reply | None:
-        _core._seed(task_seed(self.job["seed"], self.node_id, action, server_round))
-        reply = super().ask(action, server_round, tensors)
+        with self.code.generators.call(task_seed(self.job["seed"], self.node_id, action, server_round)):
+            try:
+                reply = super().ask(action, server_round, tensors)
+            except ErrorReply as failure:  # Flower's FedAvg goes on without this site
+                raise Unsupported(str(failure)) from None
         if reply:
             self.journal.note_reply(action, server_round, str(self.site), reply)
             numbers = {key: value for key, value in columns(action, reply).items() if isinstance(value, (int, float))}

@@ -23,6 +23,7 @@ from tributary._files import write_whole
 from tributary._server import guarded
 
 from . import _arrays
+from ._generators import Generators
 from ._messages import Reply
 from ._server import Plan
 from ._settings import Config, Settings, config_of, from_json, to_json
@@ -43,7 +44,13 @@ class Journal:
         file = self.directory / "run-id"
         return int(file.read_bytes()) if file.exists() else None
 
-    def note_run_id(self, run_id: int) -> None:
+    def replaces_seeds(self) -> bool:
+        """Whether release d3dfaffe has begun this run, and so has replaced the app's own seeds."""
+        return self.run_id() is not None and not (self.directory / "own-seeds").exists()
+
+    def note_start(self, run_id: int, respects_seeds: bool) -> None:
+        if respects_seeds:
+            write_whole(self.directory / "own-seeds", b"")
         write_whole(self.directory / "run-id", str(run_id).encode())
 
     def orders(self, server_round: int) -> Config:
@@ -111,8 +118,17 @@ class Follower:
     """Calls FedAvg's functions round by round, while the coordinator aggregates. After a kill it catches up."""
 
     def __init__(
-        self, journal: Journal, plan: Plan, settings: Settings, run_id: int, seed: int, keeps_models: bool
+        self,
+        journal: Journal,
+        plan: Plan,
+        settings: Settings,
+        run_id: int,
+        seed: int,
+        keeps_models: bool,
+        respects_seeds: bool,
     ) -> None:
+        self._generators = Generators(respects_seeds)
+        self._generators.keep_all()  # the server is one process, and repeats all its calls when it resumes
         self._journal, self._plan, self._settings = journal, plan, settings
         self._run_id, self._seed, self._keeps_models = run_id, seed, keeps_models
         self._result, self._table = Result(), Table()
@@ -135,13 +151,13 @@ class Follower:
     def follow(self, record: Config, model: Path) -> tuple[Config, Config]:
         at = record["round"]
         if at == 0:
-            self._journal.note_run_id(self._run_id)
+            self._journal.note_start(self._run_id, self._generators.respects_app)
         if self._keeps_models and self._plan.evaluate_fn and model.exists() and not self._journal.model(at).exists():
             write_whole(self._journal.model(at), model.read_bytes())
-        _core._seed(zlib.crc32(f"{self._seed} {at} strategy".encode()))
-        central = guarded("the strategy", at, functools.partial(self._take, record, model))
-        if self._orders:
-            guarded("the strategy", at + 1, functools.partial(self._orders, at + 1))
+        with self._generators.call(zlib.crc32(f"{self._seed} {at} strategy".encode())):
+            central = guarded("the strategy", at, functools.partial(self._take, record, model))
+            if self._orders:
+                guarded("the strategy", at + 1, functools.partial(self._orders, at + 1))
         return {key: value for key, value in central.items() if isinstance(value, (int, float))}, self._columns[at]
 
     def _take(self, record: Config, model: Path) -> Config:

@@ -93,9 +93,9 @@ class Plan:
 
 
 def simulate(
-    server: Any, context: Context, job: Config, code: ClientCode, own: OwnServer, train: Callable[[Plan], Any]
+    server: Any, context: Context, job: Config, code: ClientCode, own: OwnServer, train: Callable[[Plan], Any] | None
 ) -> None:
-    """Runs the server's side: with `train` in place of its rounds where that does the same, else as it is."""
+    """Runs the server's side: with `train`, if given, in place of its rounds where that does the same."""
     server = _as_app(server)
     main = getattr(server, "_main", None)
     sends = bool(_SENDING & set(getattr(getattr(main, "__code__", None), "co_names", ())))
@@ -105,19 +105,27 @@ def simulate(
         idle = not (code.obstacle or sends or own.ran or own.grid.used)
         return idle and not _obstacle(strategy, job) and getattr(strategy, "fraction_train", 1) > 0
 
-    own.is_plain = is_plain
+    if train:
+        own.is_plain = is_plain
     if server is None:
         code.require_coordinated()
-        train(Plan())
+        train(Plan()) if train else own.run_strategy(_of_all_sites(code))
     elif not isinstance(server, ServerApp):
-        train(_plan(server, job)) if is_plain(server) else own.run_strategy(server)
+        train(_plan(server, job)) if is_plain(server) and train else own.run_strategy(server)
     elif main:
-        _run_main(server, context, job, own.grid, train, is_plain)
+        _run_main(server, context, job, own.grid, train, is_plain) if train else server(own.grid, context)
     else:
         with server._lifespan(context):
             parts = _components(server, context)
             plain = not _own_part(parts) and is_plain(parts.strategy or legacy.FedAvg())
-            train(_legacy_plan(parts, job)) if plain else own.run_components(parts)
+            train(_legacy_plan(parts, job)) if plain and train else own.run_components(parts)
+
+
+def _of_all_sites(code: ClientCode) -> Any:
+    """Flower's FedAvg for an app without a server. By default it would wait for two sites."""
+    if code.uses_messages:
+        return current.FedAvg(min_train_nodes=1, min_evaluate_nodes=1, min_available_nodes=1)
+    return legacy.FedAvg(min_fit_clients=1, min_evaluate_clients=1, min_available_clients=1)
 
 
 def deploy(server: Any, context: Context, job: Config, sites: int, submit: Callable[[Plan], NoReturn]) -> None:

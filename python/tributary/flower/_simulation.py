@@ -1,4 +1,8 @@
-"""One simulated run of an app: by the coordinator if its strategy is FedAvg, else by its own server side."""
+"""One simulated run of an app: by the coordinator if its strategy is FedAvg, else by its own server side.
+
+Only the run shows whether the coordinator can take the replies, and whether the server ends after one start(). If not,
+it raises `StartOver`, and the caller runs the app again without the coordinator.
+"""
 
 from __future__ import annotations
 
@@ -11,7 +15,7 @@ import secrets
 import sys
 import tempfile
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, cast
+from typing import TYPE_CHECKING, Any, NoReturn, cast
 
 from flwr.app import Context, RecordDict
 from flwr.serverapp.strategy import Result
@@ -20,7 +24,7 @@ from tributary import _core
 from tributary._server import _Function
 
 from . import _job, _out, _server
-from ._errors import Unsupported, refusals_of_workers
+from ._errors import StartOver, Unsupported, refusals_of_workers
 from ._grid import Options, SimulatedGrid, Sites
 from ._own_server import OwnServer
 from ._pipes import SimulatedPipes, id_of
@@ -54,15 +58,15 @@ class Simulation:
         self._out = Path(options["out"]).absolute() if options["out"] else None
         self._run_id = self._stored_id() or secrets.randbits(56)
         self._run: Any = None
-        self._claimed = False
+        self._claimed = self._has_written = False
 
     def _stored_id(self) -> int | None:
         """A run that resumes keeps its id. Releases up to e71cf6d4 took it from the job's name."""
-        if self._began_in_a_release():
+        if _began_in_a_release(self._out):
             return id_of(self._job["name"])
         return Journal(self._out / "flower").run_id() if self._out else None
 
-    def run(self) -> _core.Run:
+    def run(self, tries_coordinator: bool) -> _core.Run:
         app, options, count = self._app, self._options, len(self._nodes)
         names = self._names or [f"site-{place + 1:0{max(2, len(str(count)))}}" for place in range(count)]
         rounds = Rounds(names, {"train": app._train_config, "evaluate": app._evaluate_config}, app._loss_key, options)
@@ -74,8 +78,10 @@ class Simulation:
             )
             rounds.before_first_message = functools.partial(self._claim, own)
             context = Context(self._run_id, 1, {}, RecordDict(), app._run_config)
-            with app._server_side(self._job) as server, own.watching(options["quiet"]):
-                _server.simulate(server, context, self._job, app._code, own, self._coordinated)
+            train = self._coordinated if tries_coordinator and not (self._out and _out.is_claimed(self._out)) else None
+            server_side = app._server_side(self._job, app._code.generators.respects_app)
+            with server_side as server, own.watching(options["quiet"]):
+                _server.simulate(server, context, self._job, app._code, own, train)
             if self._run is None:
                 self._run = self._finished(rounds, own)
         self._run._parameters["run_config"] = app._run_config
@@ -99,29 +105,31 @@ class Simulation:
     def _claim(self, own: OwnServer) -> None:
         """Refuses what only a coordinator would do. Secure aggregation must never be left out in silence."""
         if self._run:
-            raise Unsupported(
-                "the ServerApp goes on with the grid after the coordinator has run its FedAvg: override a method of"
-                " the strategy, such as aggregate_train, and all of it runs as it is"
-            )
+            self._start_over("the ServerApp goes on with the grid after its FedAvg")
         if self._claimed:
             return
         self._claimed = True
-        blocks = {key: value for key, value in self._job.items() if key not in _OWN_KEYS}
-        keys = [f"{key}.{inner}" for key, value in blocks.items() if isinstance(value, dict) for inner in value]
-        keys += [key for key, value in blocks.items() if not isinstance(value, dict)]
-        stated = {key for key, value in self._options.items() if value is not None and value is not False}
-        if keys := keys + [f"{key}=" for key in sorted(stated - set(_OWN_OPTIONS))]:
+        if keys := self._for_coordinator():
             raise Unsupported(
                 f"{own.name} runs as it is, without a coordinator, and would ignore {', '.join(keys)}: leave that"
                 " out, or pass server=FedAvg() and initial_parameters="
             )
         if "rounds" in self._job:
             _job.positive("rounds", self._job["rounds"])
-        if (observer := self._options.get("on_round")) is not None and _Function("on_round", observer).takes_context:
-            raise Unsupported(f"{own.name} keeps the model itself, so on_round= gets no context")
         if self._out:
             study = {"job": self._job, "server": own.name, "run_config": self._app._run_config, "sites": self._nodes}
             _out.claim(self._out, {**study, "dropout": self._options.get("dropout") or 0})
+
+    def _for_coordinator(self) -> list[str]:
+        """The job's keys and the caller's options that only a coordinator would obey."""
+        blocks = {key: value for key, value in self._job.items() if key not in _OWN_KEYS}
+        keys = [f"{key}.{inner}" for key, value in blocks.items() if isinstance(value, dict) for inner in value]
+        keys += [key for key, value in blocks.items() if not isinstance(value, dict)]
+        stated = {key for key, value in self._options.items() if value is not None and value is not False}
+        keys += [f"{key}=" for key in sorted(stated - set(_OWN_OPTIONS))]
+        if "on_round" in stated and _Function("on_round", self._options["on_round"]).takes_context:
+            keys.append("the context of on_round=")
+        return keys
 
     def _finished(self, rounds: Rounds, own: OwnServer) -> _core.Run:
         if not own.ran and not own.grid.used:
@@ -136,14 +144,28 @@ class Simulation:
 
     # ---- by the coordinator ----
 
+    def _start_over(self, reason: str) -> NoReturn:
+        if keys := self._for_coordinator():
+            raise Unsupported(f"{reason}. Without {', '.join(keys)}, Flower's own FedAvg would run the app") from None
+        if self._out and self._has_written:
+            _out.set_aside(self._out)
+        raise StartOver(reason) from None
+
     def _coordinated(self, plan: Plan) -> Result:
-        app, job, nodes = self._app, self._job, self._nodes
         if self._run:
-            raise Unsupported("the ServerApp calls start() twice, but a job is one run of one strategy")
-        if plan.evaluate_fn and "personal" in job.get("model", {}):
+            self._start_over("the ServerApp calls start() more than once")
+        if plan.evaluate_fn and "personal" in self._job.get("model", {}):
             raise Unsupported("evaluate_fn does not go with model.personal: the server has no whole model")
-        live = not self._began_in_a_release()
-        whole, first = app._prepared(job, plan, len(nodes), nodes[0], self._run_id, live)
+        try:
+            return self._trained(plan)
+        except Unsupported as refusal:
+            self._start_over(str(refusal))
+
+    def _trained(self, plan: Plan) -> Result:
+        app, job, nodes = self._app, self._job, self._nodes
+        live, generators = not _began_in_a_release(self._out), app._code.generators
+        with generators.call(None):  # it may ask a client for the first model
+            whole, first = app._prepared(job, plan, len(nodes), nodes[0], self._run_id, live)
         told = [first.settings.text(), *([_described(app._config_layers(plan)), plan.evaluators(len(nodes))] * live)]
         first.trainer = self._out and self._fingerprint(*told)
         one_will_do = job.get("aggregation", {}).get("rule", "weighted-mean") in _RULES_FOR_ONE_UPDATE
@@ -152,26 +174,18 @@ class Simulation:
         journal = Journal((self._out or self._scratch) / "flower")
         first.pipes = functools.partial(SimulatedPipes, app._code, nodes, journal, self._run_id)
         follower = Follower(
-            journal, plan, first.settings, self._run_id, job.get("seed", 0), keeps_models=bool(self._out)
+            journal, plan, first.settings, self._run_id, job.get("seed", 0), bool(self._out), generators.respects_app
         )
         if live:
             follower.configures(app._config_layers(plan), whole, len(nodes))
         first.follower = follower
         places = [{"train": place, "test": place} for place in range(len(nodes))]
+        self._has_written = True
         with refusals_of_workers():
             self._run = _core.simulate(
                 whole, dict(zip(self._names, places)) if self._names else places, first, **self._options
             )
         return follower.complete(self._run)
-
-    def _began_in_a_release(self) -> bool:
-        """Up to e71cf6d4, the job listed every round's config, and had the quorum of any job."""
-        if not self._out:
-            return False
-        with contextlib.suppress(OSError, ValueError, LookupError):
-            stored = json.loads((self._out / "simulation.json").read_bytes())["job"]
-            return not json.loads(stored["model"]["external"]["settings"]).get("live")
-        return False
 
     def _fingerprint(self, *told: object) -> str:
         """Of the client's code and all that it is told: `out` must not mix two studies."""
@@ -185,6 +199,21 @@ class Simulation:
             code = [file.read_bytes() for folder in sorted(folders) for file in sorted(folder.glob("*.py"))]
         _core._fingerprint([code, self._nodes, *told], digest, modules, {})
         return digest.hexdigest()
+
+
+def _began_in_a_release(out: Path | None) -> bool:
+    """Up to e71cf6d4, the job listed every round's config, and had the quorum of any job."""
+    if not out:
+        return False
+    with contextlib.suppress(OSError, ValueError, LookupError):
+        stored = json.loads((out / "simulation.json").read_bytes())["job"]
+        return not json.loads(stored["model"]["external"]["settings"]).get("live")
+    return False
+
+
+def respects_seeds(out: str | os.PathLike[str] | None) -> bool:
+    """A run that began with the app's seeds replaced goes on so, or its first model and its split would change."""
+    return not out or not (_began_in_a_release(Path(out)) or Journal(Path(out, "flower")).replaces_seeds())
 
 
 def _described(layers: dict[str, list[Any]]) -> list[object]:

@@ -21,13 +21,14 @@ from tributary import _core, _pickling
 
 from . import _arrays, _job, _leftovers, _messages, _server
 from ._client import ClientCode
-from ._errors import Unsupported
+from ._errors import StartOver, Unsupported, refusals_of_workers
+from ._generators import Generators
 from ._model import FirstModel
 from ._pipes import SitePipes, id_of
 from ._project import Project
 from ._server import Plan
 from ._settings import Config, Settings, checked, config_of
-from ._simulation import Simulation
+from ._simulation import Simulation, respects_seeds
 
 _ROUNDS = 10  # as for every trainer
 
@@ -135,19 +136,42 @@ class Trainer:
             job["privacy"] = {**job.get("privacy", {}), "masked": True}
         if self._code.instances and options.setdefault("workers", 1) != 1:
             raise Unsupported("client objects live in one process: leave workers= out, or give a client_fn")
-        app = self
+        names = list(sites) if isinstance(sites, dict) else None
+        try:
+            return self._attempt(job, nodes, names, options, tries_coordinator=True)
+        except StartOver as reason:
+            warnings.warn(
+                f"Tributary's coordinator cannot take this app ({reason}), so the run starts again with Flower's own"
+                " FedAvg. What the first attempt has changed in your objects or files stays changed. A strategy that"
+                " overrides a method, such as its aggregation, needs no first attempt",
+                stacklevel=3,
+            )
+        with refusals_of_workers():
+            return self._attempt(job, nodes, names, options, tries_coordinator=False)
+
+    def _attempt(
+        self, job: Config, nodes: list[Config], names: list[str] | None, options: Config, tries_coordinator: bool
+    ) -> _core.Run:
+        app, generators = self, Generators(respects_seeds(options["out"]))
         with contextlib.ExitStack() as during:
             during.enter_context(self._importing())
             _leftovers.take_back()
             if self._project:
                 with _core._repeatable(1):
-                    code = ClientCode.imported(self._project, self._code.unused, _seed_of(job))
+                    code = ClientCode.imported(self._project, self._code.unused, _seed_of(job), generators)
                 app = dataclasses.replace(self, _code=code)
+            app._code.generators = generators
+            if generators.seeded and not generators.respects_app:
+                warnings.warn(
+                    f"an older release has begun the run in {options['out']}, so the app's own seed is still replaced,"
+                    " and workers may split the data differently: name a new out=",
+                    stacklevel=4,
+                )
             modules = app._modules()
             _leftovers.warn_of_filled_caches(app._code.parts, modules)
             during.enter_context(_leftovers.caches_in(app._code.parts, modules))
             app._code.deal(len(nodes))
-            return Simulation(app, job, nodes, list(sites) if isinstance(sites, dict) else None, options).run()
+            return Simulation(app, job, nodes, names, options).run(tries_coordinator)
 
     def _importing(self) -> contextlib.AbstractContextManager[None]:
         return self._project.importing() if self._project else contextlib.nullcontext()
@@ -196,15 +220,16 @@ class Trainer:
         ]
 
     @contextlib.contextmanager
-    def _server_side(self, job: Config) -> Iterator[Any]:
-        """Gives the server, under the job's seed."""
-        server, seed = self._server, _seed_of(job)
+    def _server_side(self, job: Config, respects_seeds: bool = True) -> Iterator[Any]:
+        """Gives the server, under the job's seed unless its import sets another."""
+        server, seed, generators = self._server, _seed_of(job), Generators(respects_seeds)
         with _core._repeatable(1), contextlib.ExitStack() as during:
             if server is None and self._project and self._project.server:
                 _core._seed(seed)  # some apps draw their first model as they are imported
-                server = self._project.load_apart(self._project.server)
+                with generators.watching():
+                    server = self._project.load_apart(self._project.server)
                 during.enter_context(_leftovers.caches_in(self._code.parts, self._modules()))
-            _core._seed(seed)
+            generators.seed(seed)
             yield server
 
     def _config_layers(self, plan: Plan) -> dict[str, list[Any]]:

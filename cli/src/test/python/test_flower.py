@@ -5,6 +5,7 @@ import importlib
 import json
 import logging
 import os
+import random
 import re
 import shutil
 import subprocess
@@ -12,8 +13,10 @@ import sys
 import tempfile
 import threading
 import unittest
+import warnings
 from pathlib import Path
 from typing import Any
+from unittest import mock
 
 import flower_counter
 import flower_oracle
@@ -34,7 +37,9 @@ from flwr.serverapp import ServerApp
 from flwr.serverapp.strategy import FedAvg, Result
 from numpy.testing import assert_allclose
 from tributary.flower import Unsupported, _arrays, _job, _messages, trainer
+from tributary.flower._generators import Generators
 from tributary.flower._settings import Settings
+from tributary.flower._simulation import respects_seeds
 from tributary.flower._state import States
 
 HERE = Path(__file__).resolve().parent
@@ -83,22 +88,6 @@ class Case(unittest.TestCase):
 
 
 class Simulated(Case):
-    def test_the_guides_pytorch_app_gives_flowers_model(self) -> None:
-        import torch
-
-        shutil.copytree(ROOT / "examples/flower/pytorch", "pytorch")
-        names: dict[str, Any] = {}
-        exec(GUIDE[0], names)  # noqa: S102
-        run = names["run"]
-        self.assert_close(run.model, ArrayRecord(torch.load("digits.pt")), 0)
-        client, server = (importlib.import_module(f"digits_net.{side}_app") for side in ("client", "server"))
-        config: dict[str, Any] = {"num-server-rounds": 3, "batch-size": 32, "lr": 0.2}
-        server.app(flower_oracle.grid(client.app, 3, config), Context(1, 1, {}, RecordDict(), config))
-        self.assert_close(run.model, ArrayRecord(torch.load("digits.pt")))
-        self.assertEqual(run["server_accuracy"][3], server.on_test_set(3, run.model)["accuracy"])
-        self.assertLess(run["server_accuracy"][0], 0.3)
-        self.assertGreater(run["accuracy"][3], 0.8)
-
     def test_a_scikit_learn_client_gives_flowers_model_and_metrics(self) -> None:
         run = tributary.simulate({}, 3, trainer(ROOT / "examples/flower/scikit-learn"))
         client, server = (importlib.import_module(f"diabetes_line.{side}_app") for side in ("client", "server"))
@@ -127,6 +116,103 @@ class Simulated(Case):
         self.assert_close(run.model, ArrayRecord([np.full(2, index + 1 + 3000 * 10 / 11) for index in range(12)]))
         self.assertEqual((run["loss"], run["train_calls"]), ([None] * 3, [None, 1, 2]))
         self.assertEqual(run.by_site[0]["train_word"], "text")
+
+
+class Seeded(Case):
+    """The oracle is a new generator with the app's seed."""
+
+    def setUp(self) -> None:
+        super().setUp()
+        Path("app").mkdir()
+        self.module = f"seeded_{self.folder.name}"
+        shutil.copy(HERE / "flower_seeded.py", f"app/{self.module}.py")
+        components = f'clientapp = "{self.module}:client"\nserverapp = "{self.module}:server"'
+        Path("app/pyproject.toml").write_text(f"[tool.flwr.app.components]\n{components}")
+        oracle = np.random.RandomState(0)
+        oracle.random()
+        self.order, self.draws = oracle.permutation(12).tolist(), oracle.random(8).tolist()
+
+    def column(self, run: Any, name: str) -> list[Any]:
+        return [row[f"train_{name}"] for row in run.by_site]
+
+    def test_the_server_and_every_worker_draw_from_the_apps_seed_and_from_the_jobs_where_it_has_none(self) -> None:
+        app = trainer("app", run_config={"own": True})
+        one, two, other = (
+            tributary.simulate({"seed": seed}, 4, app, workers=workers, quiet=True)
+            for seed, workers in ((0, 1), (0, 2), (1, 1))
+        )
+        for run in (one, two, other):
+            self.assertEqual(self.column(run, "order") + run["server_order"], [self.order] * 11)
+            self.assertEqual(run["server_numpy"], self.draws[:3])
+        self.assertCountEqual(self.column(one, "numpy"), self.draws)
+        self.assertLessEqual(set(self.column(two, "numpy")), set(self.draws))
+        self.assertEqual(self.column(one, "python"), self.column(two, "python"))
+        self.assertEqual(len({*self.column(one, "python"), *self.column(other, "python")}), 16)
+
+    def test_workers_draw_from_the_seed_of_a_module_that_the_caller_has_imported(self) -> None:
+        self.enterContext(mock.patch.object(sys, "path", [str(self.folder / "app"), *sys.path]))
+        module = importlib.import_module(self.module)
+        app = trainer(module.client, server=module.Own(fraction_evaluate=0), initial_parameters=[np.zeros(1)])
+        run = tributary.simulate({"rounds": 1}, 4, app, workers=2, quiet=True)
+        self.assertEqual(self.column(run, "order"), [self.order] * 4)
+
+    def test_the_seed_holds_with_the_coordinator_but_not_in_a_run_of_an_older_release(self) -> None:
+        run = tributary.simulate({}, 4, trainer("app"), workers=1, out="run", quiet=True)
+        self.assertEqual(self.column(run, "order") + run["server_order"], [self.order] * 11)
+        self.assertCountEqual(self.column(run, "numpy"), self.draws)
+        self.assertEqual(run["server_numpy"], self.draws[:3])
+        self.assertTrue(respects_seeds("run"))
+        Path("run/flower/own-seeds").unlink()
+        self.assertFalse(respects_seeds("run"))
+        older = Generators(respects_app=False)
+        with older.watching():
+            np.random.seed(0)
+        with older.call(7):
+            self.assertEqual(np.random.random(), np.random.RandomState(7).random())
+
+
+class BeyondTheCoordinator(Case):
+    def simulate(self, reason: str, *words: Any, **options: Any) -> Any:
+        with self.assertWarnsRegex(UserWarning, f"cannot take this app.*{reason}"):
+            return tributary.simulate(*words, workers=1, quiet=True, **options)
+
+    def test_a_server_that_calls_start_for_each_round_gives_flowers_bits_and_starts_over_only_once(self) -> None:
+        server, models = ServerApp(), []
+
+        @server.main()
+        def main(grid: Any, context: Context) -> None:
+            arrays = flower_counter.first()
+            while arrays["steps"].numpy() < 8:
+                with contextlib.suppress(Exception):
+                    arrays = FedAvg().start(grid, arrays, 1, train_config=ConfigRecord(CONFIG)).arrays
+            models.append(arrays)
+
+        random.seed(0)
+        server(flower_oracle.grid(flower_counter.app, 3, {"shift": 1}), Context(1, 1, {}, RecordDict(), {}))
+        app = trainer(flower_counter.app, server=server, run_config={"shift": 1})
+        run = self.simulate("more than once", {}, 3, app, out="run")
+        self.assertEqual((run["updates"], run.model["größe"].data), ([0, 3, 3, 3], models[0]["größe"].data))
+        self.assertEqual(sorted(map(str, Path("run").rglob("report.html"))), ["run/first-attempt/report.html"])
+        with warnings.catch_warnings(action="error", category=UserWarning):
+            self.assertEqual(tributary.simulate({}, 3, app, workers=1, quiet=True, out="run").digest, run.digest)
+
+    def test_sites_may_send_back_only_some_arrays(self) -> None:
+        class Body(Walker):
+            def fit(self, parameters: Any, config: Any) -> Any:
+                return super().fit(parameters[:2], config)
+
+        run = self.simulate("got 12 arrays but returned 2", {"rounds": 2}, 2, trainer(Body))
+        self.assert_close(run.model, ArrayRecord([np.full(2, index + 2000 * 10 / 11) for index in range(2)]))
+
+    def test_a_first_model_that_no_job_can_hold_runs_unless_the_job_needs_the_coordinator(self) -> None:
+        client, mask = ClientApp(), np.array([0, -np.inf])
+        content = RecordDict({"arrays": ArrayRecord([mask]), "metrics": MetricRecord({"num-examples": 1})})
+        client.train()(lambda message, context: Message(content, reply_to=message))
+        for reason, first in (("empty", []), ("infinity", [mask]), ("8 dimensions", [np.ones([1] * 9)])):
+            app = trainer(client, initial_parameters=first)
+            self.assertEqual(self.simulate(reason, {"rounds": 1}, 1, app).model["0"].numpy().tolist(), [0, -np.inf])
+            with self.assertRaisesRegex(Unsupported, f"{reason}.*Without privacy.masked, masks="):
+                tributary.simulate({}, 3, app, masks=True)
 
 
 class Parts(Case):
@@ -192,14 +278,6 @@ class Parts(Case):
             self.assertRaisesRegex(Unsupported, name, tributary.simulate, job, 2, trainer(Walker))
         self.assertRaisesRegex(Unsupported, "partition=", tributary.simulate, {}, 2, trainer(Walker), partition="iid")
         self.assertRaisesRegex(tributary.Error, "needs tributary.flower.trainer", tributary.simulate, {}, 2, Walker)
-
-    def test_batch_norm_is_found_among_arrays_without_names(self) -> None:
-        from torch import nn
-
-        net = nn.Sequential(nn.Linear(3, 3), nn.BatchNorm1d(3), nn.LayerNorm(3), nn.BatchNorm1d(3, affine=False))
-        state, expected = net.state_dict(), dict(net.named_buffers())
-        found = _arrays.buffers(_arrays.slots_of(_arrays.read(list(state.values()))))
-        self.assertEqual(found, {str(at) for at, name in enumerate(state) if name in expected})
 
     def test_a_job_file_keeps_its_words_and_numbers(self) -> None:
         Path("job.yaml").write_text("name: '007'\nevaluate: {on: held-out}\nupdate: {max-abs: 1e3}")
@@ -285,3 +363,47 @@ class Deployed(Case):
         self.assertEqual([site["weight"] for site in run.records[-1]["sites"]], [103, 303, 903])
         unmasked = re.findall(r"/r(\d)\S+ as a member: recorded a set of 3 updates", Path("sites.log").read_text())
         self.assertEqual(set(unmasked), {"1", "2", "3"})
+
+
+class WithTorch(Case):
+    """These run last, by their name: once this process has imported PyTorch, every new worker imports it too."""
+
+    def test_the_guides_pytorch_app_gives_flowers_model(self) -> None:
+        import torch
+
+        shutil.copytree(ROOT / "examples/flower/pytorch", "pytorch")
+        names: dict[str, Any] = {}
+        exec(GUIDE[0], names)  # noqa: S102
+        run = names["run"]
+        self.assert_close(run.model, ArrayRecord(torch.load("digits.pt")), 0)
+        client, server = (importlib.import_module(f"digits_net.{side}_app") for side in ("client", "server"))
+        config: dict[str, Any] = {"num-server-rounds": 3, "batch-size": 32, "lr": 0.2}
+        server.app(flower_oracle.grid(client.app, 3, config), Context(1, 1, {}, RecordDict(), config))
+        self.assert_close(run.model, ArrayRecord(torch.load("digits.pt")))
+        self.assertEqual(run["server_accuracy"][3], server.on_test_set(3, run.model)["accuracy"])
+        self.assertLess(run["server_accuracy"][0], 0.3)
+        self.assertGreater(run["accuracy"][3], 0.8)
+
+    def test_batch_norm_is_found_among_arrays_without_names(self) -> None:
+        from torch import nn
+
+        net = nn.Sequential(nn.Linear(3, 3), nn.BatchNorm1d(3), nn.LayerNorm(3), nn.BatchNorm1d(3, affine=False))
+        state, expected = net.state_dict(), dict(net.named_buffers())
+        found = _arrays.buffers(_arrays.slots_of(_arrays.read(list(state.values()))))
+        self.assertEqual(found, {str(at) for at, name in enumerate(state) if name in expected})
+
+    def test_a_seed_that_a_client_sets_once_holds_in_its_later_calls(self) -> None:
+        import torch
+
+        class Seeding(Walker):
+            def fit(self, parameters: Any, config: Any) -> Any:
+                if not self.calls:
+                    torch.manual_seed(5)
+                    random.seed(5)
+                return *super().fit(parameters, config)[:2], {"torch": torch.rand(1).item(), "python": random.random()}
+
+        strategy = legacy.FedMedian(min_fit_clients=1, min_available_clients=1, fraction_evaluate=0)
+        run = tributary.simulate({"rounds": 3}, 1, trainer(Seeding(0), server=strategy), quiet=True)
+        torchs, pythons = torch.Generator().manual_seed(5), random.Random(5)
+        self.assertEqual(run["train_torch"][1:], [torch.rand(1, generator=torchs).item() for _ in range(3)])
+        self.assertEqual(run["train_python"][1:], [pythons.random() for _ in range(3)])
