@@ -27,9 +27,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** DICOM's Patient ID keeps images together. Every four images in a row are of one patient. */
 class PatientIdsTest {
-  private static final IntFunction<String> BY_FOURS = n -> "MRN" + (77000 + n / 4);
-
   @TempDir Path directory;
+
+  private static String byFours(int image) {
+    return "MRN" + (77000 + image / 4);
+  }
 
   private JobSpec job(long seed, String data, String more) {
     return JobFiles.fromYaml(
@@ -74,7 +76,7 @@ class PatientIdsTest {
 
   @Test
   void aNewJobKeepsAPatientOnOneSideAndAJobWithoutTheKeyIsWarned() throws IOException {
-    SiteData data = site("all", 0, 80, BY_FOURS);
+    SiteData data = site("all", 0, 80, PatientIdsTest::byFours);
     for (long seed = 0; seed < 5; seed++) {
       Set<Long> held = heldOut(job(seed, "", ""), data);
       assertThat(held).isNotEmpty();
@@ -99,7 +101,7 @@ class PatientIdsTest {
 
   @Test
   void imagesWithoutAnIdAreCounted() throws IOException {
-    assertThat(warnings(job(0, "", ""), site("all", 0, 40, n -> n < 8 ? "" : BY_FOURS.apply(n))))
+    assertThat(warnings(job(0, "", ""), site("all", 0, 40, n -> n < 8 ? "" : byFours(n))))
         .contains("8 of 40 images have no Patient ID");
   }
 
@@ -109,15 +111,15 @@ class PatientIdsTest {
 
   @Test
   void aSimulationDealsWholePatientsAndFindsThemInATestSet() throws IOException {
-    SiteData data = site("all", 0, 38, BY_FOURS);
+    SiteData data = site("all", 0, 38, PatientIdsTest::byFours);
     JobSpec job = job(0, "", "");
     for (var site : records(data).deal(job, Partition.parse("iid"), 3, 1).values()) {
       Set<Long> own = new HashSet<>();
       Datasets.of(job, site.data().get()).identities().forEach(own::add);
       assertThat(own).isNotEmpty();
-      assertThat(splitsAPatient(site("whole", 0, 32, BY_FOURS), own)).isFalse();
+      assertThat(splitsAPatient(site("whole", 0, 32, PatientIdsTest::byFours), own)).isFalse();
     }
-    SiteData test = site("test", 38, 48, BY_FOURS);
+    SiteData test = site("test", 38, 48, PatientIdsTest::byFours);
     assertThat(records(data).overlap(job, test))
         .contains("2 of its 10 images are of persons whom the sites have too");
     assertThat(Datasets.of(job, test).testSet("it", warning -> {}).records()).hasSize(3);
@@ -125,7 +127,7 @@ class PatientIdsTest {
 
   @Test
   void dpSgdStillProtectsSingleImagesAndSaysSo() throws IOException {
-    SiteData data = site("all", 0, 40, BY_FOURS);
+    SiteData data = site("all", 0, 40, PatientIdsTest::byFours);
     JobSpec job = job(0, "", ", " + DataKind.PRIVATE);
     assertThat(new ModelTrainer(null, data).records(job).records().count()).isEqualTo(40);
     assertThat(warnings(job, data)).contains("DP-SGD protects and splits single images");
@@ -133,7 +135,7 @@ class PatientIdsTest {
 
   @Test
   void aNetworkFromScratchUsesTheIdsIfItsJobSaysSo() throws IOException {
-    SiteData data = site("all", 0, 80, BY_FOURS);
+    SiteData data = site("all", 0, 80, PatientIdsTest::byFours);
     String yaml =
         "{name: a, seed: %d, rounds: 1, data: {image: {width: 16, height: 16}, label: {classes: [a, b]}, patient-ids: %s}, model: {preset: mlp}, local: {learning-rate: 1, batch-size: 1, steps: 1}, round: {cohort: 1}}";
     for (long seed = 0; seed < 5; seed++) {
