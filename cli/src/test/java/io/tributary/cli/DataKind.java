@@ -67,14 +67,15 @@ enum DataKind {
       "model: {from: tiny}",
       null,
       n -> "This is the paragraph number " + n + ", which is long enough to be dealt by itself.\n"),
+  // The recorded pixels are those of begun runs, which keep the checkpoint's crop.
   IMAGES(
-      "model: {from: '" + ImageSites.DINOV2 + "'}, data: {classes: [c, a, b]}",
+      "model: {from: '" + ImageSites.DINOV2 + "'}, data: {whole-image: false, classes: [c, a, b]}",
       "file,label",
       n -> n + ".bmp," + label(n)),
   IMAGES_WITH_NUMBERS(
       "model: {from: '"
           + ImageSites.DINOV2
-          + "'}, objective: regression, data: {label: {mean: 100, deviation: 60}}",
+          + "'}, objective: regression, data: {whole-image: false, label: {mean: 100, deviation: 60}}",
       "file,label",
       n -> n + ".bmp," + number(n)),
   IMAGES_FROM_SCRATCH(
