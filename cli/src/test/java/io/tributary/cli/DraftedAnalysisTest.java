@@ -174,6 +174,54 @@ class DraftedAnalysisTest extends ExampleFederation {
     assertThat(covariates(run(0, command + " --covariates " + names[0]))).containsExactly(names[0]);
   }
 
+  /** Each status lies far from its time, and the grade lies where a status might. */
+  private void twoEndpoints() throws IOException {
+    Random random = new Random(2);
+    table(
+        "status,grade,a,b,time,t1,s1",
+        400,
+        i -> {
+          int relapse = 1 + (int) (random.nextExponential() * 2_400);
+          int death = relapse + 1 + (int) (random.nextExponential() * 900);
+          int leaves = random.nextInt(900, 3_500);
+          return "%s,%s,%s,%s,%s,%s,%s"
+              .formatted(
+                  death < leaves ? 1 : 0,
+                  random.nextInt(3),
+                  random.nextInt(30, 80),
+                  random.nextInt(2),
+                  Math.min(death, leaves),
+                  Math.min(relapse, leaves),
+                  relapse < leaves ? 1 : 0);
+        });
+  }
+
+  @Test
+  void anEventIsNotPairedWithTheTimeOfAnotherEndpoint() throws IOException {
+    twoEndpoints();
+    String command = "job new --from ~t.csv --analysis cox --label ";
+    assertThat(run(2, command + "s1")).contains("two endpoints, time and t1", "--time");
+    assertThat(run(0, command + "s1 --time t1")).contains("time: t1");
+    assertThat(covariates(run(0, command + "status"))).containsExactly("grade", "a", "b");
+  }
+
+  @Test
+  void aLogisticModelIsNotAdjustedForTheTimeUntilItsOutcome() throws IOException {
+    Random random = new Random(3);
+    table(
+        "a,x,y",
+        400,
+        i ->
+            "%s,%s,%s"
+                .formatted(
+                    random.nextInt(30, 80),
+                    i % 6 == 0 ? random.nextInt(10, 700) : random.nextInt(300, 6_000),
+                    i % 6 == 0 ? 1 : 0));
+    String draft = run(0, "job new --from ~t.csv --analysis logistic --label y");
+    assertThat(covariates(draft)).containsExactly("a");
+    assertThat(draft).contains("it seems to be the time until y");
+  }
+
   private static List<String> covariates(String draft) {
     return JobSpec.fromYaml(draft).analysis().covariates().stream()
         .map(AnalysisRules.Variable::name)

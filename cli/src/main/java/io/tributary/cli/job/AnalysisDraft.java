@@ -225,6 +225,14 @@ final class AnalysisDraft {
             ? find(ColumnRoles.EVENT, null, "--label", AnalysisDraft::isBinary).orElseThrow(unclear)
             : label;
     event("event", event);
+    if (asked.time == null && isBinary(event)) {
+      Optional<ColumnProfile> rival = LaterColumns.rivalTime(unused, event, time, columns.rows());
+      if (rival.isPresent()) {
+        throw columns.refused(
+            "has the times of two endpoints, %s and %s: name the event by --label, and its time by --time"
+                .formatted(time.name(), rival.get().name()));
+      }
+    }
     group();
     lines.add(
         asked.method == Method.KAPLAN_MEIER
@@ -281,12 +289,15 @@ final class AnalysisDraft {
     }
     if (!isBinary(column)) {
       throw columns.refused(
-          "has %s different values in %s, but the %s of %s has two: name another --label, recode it, or state --missing-values"
+          "has %s different values in %s, but the %s of %s has two: name another --label, recode it, or state --missing-values%s"
               .formatted(
                   Math.max(column.distinctNumbers(), column.values().size()),
                   column.name(),
                   key,
-                  asked.method));
+                  asked.method,
+                  asked.isSurvival()
+                      ? ". Recode a competing event as censored: as a missing value, its patients would be left out"
+                      : ""));
     }
     EventChoice choice = EventChoice.of(column, asked);
     lines.add(key + ": " + category(column, choice.levels()));

@@ -33,6 +33,9 @@ final class LaterColumns {
   private static final double WITH_STATUS = 0.5;
   private static final double MISSING_WITH_TIME = 0.2;
 
+  /** A status lies at most so many columns from its time, where its place is taken as a sign. */
+  private static final int MAX_APART = 3;
+
   /** A correlation counts from so many standard errors. */
   private static final double MIN_Z = 4;
 
@@ -107,7 +110,7 @@ final class LaterColumns {
       Optional<ColumnProfile> time,
       int tableRows) {
     LaterColumns found = new LaterColumns(columns, outcome, tableRows);
-    time.map(found::sample).ifPresentOrElse(found::compareWithFollowUp, found::findPairsOfTimes);
+    time.map(found::sample).ifPresentOrElse(found::compareWithFollowUp, found::findTimes);
     Optional<LabelLeakage> leakage =
         Optional.of(outcome)
             .filter(
@@ -122,6 +125,31 @@ final class LaterColumns {
       }
     }
     return found.reasons;
+  }
+
+  /** Returns the time of another endpoint, if the event seems to belong to that one. */
+  static Optional<ColumnProfile> rivalTime(
+      List<ColumnProfile> columns, ColumnProfile event, ColumnProfile time, int tableRows) {
+    LaterColumns found = new LaterColumns(columns, event, tableRows);
+    Sample guess = found.sample(time);
+    return found.candidates.stream()
+        .filter(Sample::mayBeTime)
+        .filter(
+            other ->
+                found.endsWith(other, guess)
+                    ? found.outcomeEnds(other, guess)
+                    : found.endsWith(guess, other) && !found.outcomeEnds(guess, other))
+        .map(Sample::column)
+        .findFirst();
+  }
+
+  /** Whether the earlier of two times ends early only with one outcome, as that outcome's does. */
+  private boolean outcomeEnds(Sample first, Sample last) {
+    int[] early =
+        IntStream.range(0, rows.length).filter(i -> first.cells[i] < last.cells[i]).toArray();
+    return outcome.indicators().stream()
+        .anyMatch(
+            has -> IntStream.of(early).filter(i -> has[i] == 1).count() > 0.95 * early.length);
   }
 
   private Sample sample(ColumnProfile column) {
@@ -167,8 +195,8 @@ final class LaterColumns {
     }
   }
 
-  /** Two endpoints show in a table even if the analysis uses the time of neither. */
-  private void findPairsOfTimes() {
+  /** The times of endpoints show in a table even if the analysis uses none. */
+  private void findTimes() {
     List<Sample> times = candidates.stream().filter(Sample::mayBeTime).limit(MAX_PAIRED).toList();
     for (Sample last : times) {
       for (Sample first : times) {
@@ -180,6 +208,31 @@ final class LaterColumns {
         }
       }
     }
+    times.stream()
+        .filter(this::endsAtOutcome)
+        .forEach(each -> note(each, "it seems to be the time until " + outcome.name()));
+  }
+
+  /** Whether the rarer outcome has far smaller values, as events come before censoring. */
+  private boolean endsAtOutcome(Sample time) {
+    for (double[] has : outcome.indicators()) {
+      double[] with = sortedWhere(time, has, 1);
+      double[] without = sortedWhere(time, has, 0);
+      if (with.length >= MIN_TIMES
+          && with.length < without.length
+          && 3 * with[3 * with.length / 4] < without[without.length / 2]) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static double[] sortedWhere(Sample sample, double[] indicator, int side) {
+    return IntStream.range(0, indicator.length)
+        .filter(i -> indicator[i] == side && !Double.isNaN(sample.cells[i]))
+        .mapToDouble(i -> sample.cells[i])
+        .sorted()
+        .toArray();
   }
 
   /**
@@ -225,7 +278,8 @@ final class LaterColumns {
             .mapToDouble(i -> other.cells[i] == time.cells[i] ? 0 : 1)
             .toArray();
     // Tables lay out their endpoints alike, such as each status after its time.
-    int place = other.column.index() + outcome.column.index() - time.column.index();
+    int apart = outcome.column.index() - time.column.index();
+    int place = Math.abs(apart) <= MAX_APART ? other.column.index() + apart : -1;
     for (Sample each : candidates) {
       if ((each.mayBeStatus() && each.column.index() == place)
           || each.indicators().stream().anyMatch(value -> isStrong(value, differs, WITH_STATUS))) {
