@@ -15,6 +15,7 @@ import io.tributary.training.export.WeightType;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -29,30 +30,56 @@ import org.junit.jupiter.params.provider.MethodSource;
 class UpgradeIT {
   @TempDir Path directory;
 
+  static Stream<Release> firstAndLatest() throws IOException {
+    return Stream.concat(Release.all().stream().limit(1), latest());
+  }
+
+  static Stream<Release> latest() throws IOException {
+    List<Release> all = Release.all();
+    return Stream.of(all.get(all.size() - 1));
+  }
+
+  static List<Release> between() throws IOException {
+    List<Release> all = Release.all();
+    return all.subList(1, all.size() - 1);
+  }
+
   @ParameterizedTest
-  @MethodSource("io.tributary.lab.Release#all")
+  @MethodSource("firstAndLatest")
   void bothVersionsTrainTogetherAndTodaysTakesOverInTheMiddleOfAJob(Release release)
       throws Exception {
-    succeeds("mixed", release);
+    succeeds("mixed", release, directory);
   }
 
   /** The first release has neither stewards nor tables. */
-  static Stream<Release> releasesWithStewards() throws IOException {
-    return Release.all().stream().skip(1);
-  }
-
   @ParameterizedTest
-  @MethodSource("releasesWithStewards")
+  @MethodSource("latest")
   void aStewardIsAskedByEitherVersionAndTablesGiveTheSameModel(Release release) throws Exception {
-    succeeds("steward", release);
-  }
-
-  static Stream<Release> releasesThatFineTune() throws IOException {
-    return Release.all().stream().skip(2);
+    succeeds("steward", release, directory);
   }
 
   @ParameterizedTest
-  @MethodSource("releasesThatFineTune")
+  @MethodSource("between")
+  @Tag("release")
+  void soDoTheReleasesBetweenTheFirstAndTheLatest(Release release) throws Exception {
+    succeeds("mixed", release, Files.createDirectory(directory.resolve("mixed")));
+    succeeds("steward", release, Files.createDirectory(directory.resolve("steward")));
+  }
+
+  /** The first two releases do not fine-tune. */
+  static Stream<Release> earlierReleasesThatFineTune() throws IOException {
+    return between().stream().skip(1);
+  }
+
+  @ParameterizedTest
+  @MethodSource("earlierReleasesThatFineTune")
+  @Tag("release")
+  void soDoesAFineTuningJobWithEarlierReleases(Release release) throws Exception {
+    anUnchangedFineTuningJobRunsAtAnOlderSiteAndKeepsItsSimulation(release);
+  }
+
+  @ParameterizedTest
+  @MethodSource("latest")
   void anUnchangedFineTuningJobRunsAtAnOlderSiteAndKeepsItsSimulation(Release release)
       throws Exception {
     TransformerConfig model =
@@ -69,10 +96,10 @@ class UpgradeIT {
     Files.writeString(
         Files.createDirectory(encoder.resolve("1_Pooling")).resolve("config.json"),
         "{\"pooling_mode_mean_tokens\": true}");
-    succeeds("defaults", release);
+    succeeds("defaults", release, directory);
   }
 
-  private void succeeds(String script, Release release) throws Exception {
+  private static void succeeds(String script, Release release, Path directory) throws Exception {
     assumeTrue(
         new ProcessBuilder("git", "cat-file", "-e", release.commit()).start().waitFor() == 0,
         "this checkout has no history");

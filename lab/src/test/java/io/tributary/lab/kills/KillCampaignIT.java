@@ -155,6 +155,7 @@ class KillCampaignIT {
   }
 
   @Test
+  @Tag("release")
   @Timeout(value = 2, unit = TimeUnit.HOURS)
   void manyKillsAtAnyInstantLoseNothingAndCountNothingTwice() throws Exception {
     long seed = Long.getLong("tributary.kills.seed", 1);
