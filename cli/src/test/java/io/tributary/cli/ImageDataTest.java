@@ -69,7 +69,7 @@ class ImageDataTest {
         .build();
   }
 
-  private static Set<Long> identities(JobSpec job, Examples examples) {
+  static Set<Long> identities(JobSpec job, Examples examples) {
     TokenBatch one = TokenBatch.of(job.model().textConfig(), 1);
     Set<Long> all = new HashSet<>();
     for (int i = 0; i < examples.count(); i++) {

@@ -11,8 +11,6 @@ import io.tributary.client.train.internal.data.Datasets;
 import io.tributary.common.job.JobSpec;
 import io.tributary.simulation.virtual.ImageRecords;
 import io.tributary.simulation.virtual.Partition;
-import io.tributary.training.engine.TokenBatch;
-import io.tributary.training.examples.Examples;
 import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -54,14 +52,7 @@ class PatientIdsTest {
   }
 
   private static Set<Long> heldOut(JobSpec job, SiteData data) {
-    Examples examples = new ModelTrainer(null, data).examples(job).heldOut();
-    TokenBatch one = TokenBatch.of(job.model().textConfig(), 1);
-    Set<Long> held = new HashSet<>();
-    for (int i = 0; i < examples.count(); i++) {
-      examples.fill(i, one, 0);
-      held.add(one.image(0).identity());
-    }
-    return held;
+    return ImageDataTest.identities(job, new ModelTrainer(null, data).examples(job).heldOut());
   }
 
   private static boolean splitsAPatient(SiteData data, Set<Long> some) {
