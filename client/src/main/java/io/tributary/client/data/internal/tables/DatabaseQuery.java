@@ -37,6 +37,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -48,7 +49,9 @@ public final class DatabaseQuery {
 
   private static final int FETCHED_ROWS = 4_096;
 
-  private static final long CANCEL_MILLIS = 2_000;
+  private static final long CANCEL_MILLIS = 5_000;
+
+  private static final long RECANCEL_MILLIS = 100;
 
   private static final Pattern COMMENT = Pattern.compile("--[^\n]*|(?s:/\\*.*?\\*/)");
 
@@ -81,12 +84,16 @@ public final class DatabaseQuery {
           null);
     }
     AtomicReference<Statement> running = new AtomicReference<>();
+    AtomicBoolean givenUp = new AtomicBoolean();
     FutureTask<Long> reading =
         started(
             () -> {
               try (Connection connection = connect(database, password);
                   Statement statement = connection.createStatement()) {
                 running.set(statement);
+                if (givenUp.get()) {
+                  return 0L;
+                }
                 statement.setFetchSize(FETCHED_ROWS);
                 try (ResultSet rows = statement.executeQuery(query)) {
                   return copy(database, rows, file, limits, header);
@@ -126,6 +133,7 @@ public final class DatabaseQuery {
                       : "mend it; it may only read"),
           null);
     } catch (TimeoutException | InterruptedException e) {
+      givenUp.set(true);
       reading.cancel(true);
       cancel(running.get());
       if (e instanceof InterruptedException) {
@@ -158,7 +166,14 @@ public final class DatabaseQuery {
         var unused =
             started(
                     () -> {
-                      statement.cancel();
+                      // A driver ignores a request that comes before it has sent the query.
+                      for (long waited = 0; waited < CANCEL_MILLIS; waited += RECANCEL_MILLIS) {
+                        statement.cancel();
+                        Thread.sleep(RECANCEL_MILLIS);
+                        if (statement.isClosed()) {
+                          break;
+                        }
+                      }
                       return 0L;
                     })
                 .get(CANCEL_MILLIS, TimeUnit.MILLISECONDS);
