@@ -883,9 +883,14 @@ class Federation:
                 if response.status == 503:
                     raise ConnectionError(answer["error"])
         except (OSError, ValueError, http.client.HTTPException) as failure:
-            raise Error(
-                f"no answer from {self.url} ({failure}): does it run, and is the identity its own?"
-            ) from failure
+            advice = "does it run, and is the identity its own?"
+            parts = urllib.parse.urlsplit(self.url)
+            if parts.scheme == "https" and (parts.path.strip("/") or parts.port in (None, 443)):
+                advice += (
+                    " Federation needs the coordinator's own port, by default 7443, and cannot pass an HTTPS ingress."
+                    " The commands can: tributary job list --coordinator URL"
+                )
+            raise Error(f"no answer from {self.url} ({failure}): {advice}") from failure
         if response.status >= 300:
             raise Error(f"{answer['error']} (status {response.status})")
         return answer

@@ -3,8 +3,8 @@ package io.tributary.certs;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
+import io.tributary.common.tls.Certificates;
 import io.tributary.common.tls.TlsContexts;
-import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -67,15 +67,7 @@ public record HostNames(List<String> values) {
 
   /** Returns the names in a coordinator's certificate. */
   static HostNames of(X509Certificate coordinator) {
-    try {
-      return new HostNames(
-          coordinator.getSubjectAlternativeNames().stream()
-              .map(name -> String.valueOf(name.get(1)))
-              .toList());
-    } catch (CertificateParsingException e) {
-      throw new UserErrorException(
-          Kind.FAILED, "the coordinator's certificate has names that cannot be read", e);
-    }
+    return new HostNames(Certificates.hosts(coordinator));
   }
 
   /** Returns these names and those. */

@@ -12,7 +12,10 @@ import java.util.regex.Pattern;
 /**
  * The one line with which a site joins: {@code tributary://SITE@HOST:PORT/ROOT/SECRET/EXPIRY}.
  *
- * @param address of the coordinator, {@code HOST:PORT}
+ * <p>The URL of an ingress stands in it as {@code https+HOST+PATH}. With slashes, an older release
+ * would report a damaged line. This way it reports an address that it cannot use.
+ *
+ * @param address of the coordinator: {@code HOST:PORT}, or the URL of an ingress
  * @param root the root's fingerprint
  * @param secret hexadecimal; it works for one key
  */
@@ -39,7 +42,7 @@ public record Invitation(
     try {
       return new Invitation(
           new SiteName(parts.group(1)),
-          parts.group(2),
+          parts.group(2).replaceFirst("^https\\+", "https://").replace('+', '/'),
           parts.group(3),
           parts.group(4),
           Instant.parse(parts.group(5)));
@@ -50,7 +53,8 @@ public record Invitation(
 
   /** The line, with the secret. */
   public String line() {
-    return SCHEME + String.join("/", site + "@" + address, root, secret, expiry.toString());
+    String place = address.replaceFirst("^https://", "https+").replace('/', '+');
+    return SCHEME + String.join("/", site + "@" + place, root, secret, expiry.toString());
   }
 
   /** The secret as it is sent. */

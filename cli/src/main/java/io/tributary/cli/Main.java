@@ -51,7 +51,8 @@ public final class Main {
     // it.
     List<String> words = new ArrayList<>(List.of(arguments));
     int first = 0;
-    while (first < words.size() && words.get(first).matches("--(coordinator|identity)(=.*)?")) {
+    while (first < words.size()
+        && words.get(first).matches("--(coordinator|identity|https-ca)(=.*)?")) {
       first += words.get(first).contains("=") ? 1 : 2;
     }
     Collections.rotate(words, -Math.min(first, words.size()));

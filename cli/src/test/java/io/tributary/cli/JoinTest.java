@@ -332,7 +332,8 @@ class JoinTest {
             null,
             List.of(),
             false,
-            false);
+            false,
+            null);
     SiteConfig site =
         SiteConfig.read(new SiteJoin(request, JoinListener.SILENT).join(invitation).file());
     assertThat(Link.of(site.coordinator().route(), site.tls()).failure()).isNull();

@@ -173,32 +173,66 @@ public record SiteConfig(
    * @param port 1 to 65535
    * @param proxy {@code http://[USER:PASSWORD@]HOST:PORT}, or {@code none}; default: {@code
    *     HTTPS_PROXY}
+   * @param url of an HTTPS ingress, in place of host and port; or null
+   * @param httpsCa PEM file with the authority of that ingress; null for the system's
    */
-  public record Coordinator(String host, Integer port, String proxy) {
+  public record Coordinator(String host, Integer port, String proxy, String url, String httpsCa) {
     private static final int MAX_HOST_CHARACTERS = 253;
     private static final int MAX_PORT = 65_535;
 
-    /** Checks both. */
+    /** Checks that it names either a host and a port, or a URL. */
     public Coordinator {
-      required("coordinator.host", host);
-      if (host.length() > MAX_HOST_CHARACTERS || host.chars().anyMatch(c -> c <= ' ' || c == '/')) {
+      if (url == null) {
+        required("coordinator.host", host);
+        if (host.length() > MAX_HOST_CHARACTERS
+            || host.chars().anyMatch(c -> c <= ' ' || c == '/')) {
+          throw new IllegalArgumentException(
+              "coordinator.host is %s but must be a host name or an address, without scheme or port. An ingress goes into coordinator.url"
+                  .formatted(host));
+        }
+        required("coordinator.port", port);
+        Checks.range("coordinator.port", port, 1, MAX_PORT);
+        if (httpsCa != null) {
+          throw new IllegalArgumentException(
+              "coordinator.https-ca is stated without coordinator.url: leave it out");
+        }
+      } else if (host != null || port != null) {
         throw new IllegalArgumentException(
-            "coordinator.host is %s but must be a host name or an address, without scheme or port"
-                .formatted(host));
+            "coordinator.url takes the place of coordinator.host and coordinator.port: leave those out");
       }
-      required("coordinator.port", port);
-      Checks.range("coordinator.port", port, 1, MAX_PORT);
-      var unusedChecked = new Route(host, port, null).through(proxy, Map.of());
+      if (httpsCa != null && (httpsCa.isBlank() || httpsCa.contains("\0"))) {
+        throw new IllegalArgumentException(
+            "coordinator.https-ca is no path: name a PEM file, or leave it out");
+      }
+      var unusedChecked = destination(host, port, url).through(proxy, Map.of());
+    }
+
+    /** The coordinator's own port. */
+    public Coordinator(String host, Integer port, String proxy) {
+      this(host, port, proxy, null, null);
+    }
+
+    private static Route destination(String host, Integer port, String url) {
+      return url == null ? new Route(host, port, null) : Route.toIngress("coordinator.url", url);
     }
 
     /** The way there from this process. */
     public Route route() {
-      return new Route(host, port, null).through(proxy, System.getenv());
+      return destination(host, port, url)
+          .trusting(httpsCa == null ? null : Path.of(httpsCa))
+          .through(proxy, System.getenv());
     }
 
     /** The same as it may be printed. */
     public Coordinator withoutPassword() {
-      return new Coordinator(host, port, proxy == null ? null : Route.withoutPassword(proxy));
+      return new Coordinator(
+          host, port, proxy == null ? null : Route.withoutPassword(proxy), url, httpsCa);
+    }
+
+    private Coordinator resolvedAgainst(Path directory) {
+      return httpsCa == null
+          ? this
+          : new Coordinator(host, port, proxy, url, resolve(directory, httpsCa));
     }
 
     /**
@@ -480,7 +514,7 @@ public record SiteConfig(
     Map<String, Dataset> resolved = new TreeMap<>(datasets);
     resolved.replaceAll((name, dataset) -> dataset.resolvedAgainst(directory));
     return new SiteConfig(
-        coordinator,
+        coordinator.resolvedAgainst(directory),
         new Tls(
             resolve(directory, tls.certificate()),
             resolve(directory, tls.key()),

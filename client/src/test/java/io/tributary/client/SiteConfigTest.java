@@ -98,6 +98,19 @@ final class SiteConfigTest {
   }
 
   @Test
+  void aUrlTakesThePlaceOfHostAndPort() throws Exception {
+    String yaml = GOOD.replaceFirst("coordinator:.*", "coordinator: {%s}");
+    SiteConfig.Coordinator read =
+        read(yaml.formatted("url: 'https://a.org/fed', https-ca: org.pem")).coordinator();
+    assertThat(read.route().address()).isEqualTo("https://a.org/fed");
+    assertThat(read.withoutPassword().route().httpsCa()).isEqualTo(directory.resolve("org.pem"));
+    assertThatThrownBy(() -> read(yaml.formatted("url: 'https://a.org', port: 443")))
+        .hasMessageContaining("takes the place of coordinator.host");
+    assertThatThrownBy(() -> read(yaml.formatted("host: a.org, port: 443, https-ca: org.pem")))
+        .hasMessageContaining("without coordinator.url");
+  }
+
+  @Test
   void refusesValuesOutOfBounds() {
     assertThatThrownBy(() -> read(GOOD.replace("7443", "70000")))
         .hasMessageContaining("coordinator.port is 70000 but must be 1 to 65535");

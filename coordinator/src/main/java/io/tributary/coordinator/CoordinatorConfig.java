@@ -1,5 +1,6 @@
 package io.tributary.coordinator;
 
+import io.tributary.certs.HostNames;
 import io.tributary.certs.page.PageCertificate;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.audit.EventCommand;
@@ -10,13 +11,17 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.page.Https;
 import io.tributary.common.tls.CertificateFiles;
 import io.tributary.common.tls.CertificateRole;
+import io.tributary.common.tls.Certificates;
 import io.tributary.common.tls.TlsMaterial;
 import io.tributary.common.wire.Route;
+import io.tributary.common.wire.TrustedProxies;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.coordinator.job.Pace;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.time.Clock;
+import java.util.List;
 
 /**
  * How a coordinator process runs; what it trains is the job's business. Read from YAML by the
@@ -30,6 +35,7 @@ import java.time.Clock;
  * @param spool what happens to updates on disk
  * @param onEvent runs when a job waits for a person, ends or fails; or null
  * @param syslog host and port that get the audit's lines too; or null
+ * @param ingress where sites connect through an HTTPS reverse proxy; or null
  */
 public record CoordinatorConfig(
     Listen listen,
@@ -39,7 +45,8 @@ public record CoordinatorConfig(
     Limits limits,
     Spool spool,
     EventCommand onEvent,
-    String syslog) {
+    String syslog,
+    Ingress ingress) {
   /** Where this coordinator writes down who did what. */
   public Audit audit(Clock clock) {
     return new Audit(Path.of(home), onEvent, syslog, clock);
@@ -53,6 +60,19 @@ public record CoordinatorConfig(
     admin = admin == null ? new Admin(null) : admin;
     limits = limits == null ? Limits.DEFAULT : limits;
     spool = spool == null ? Spool.DEFAULT : spool;
+  }
+
+  /** Without an ingress. */
+  public CoordinatorConfig(
+      Listen listen,
+      String home,
+      TlsFiles tls,
+      Admin admin,
+      Limits limits,
+      Spool spool,
+      EventCommand onEvent,
+      String syslog) {
+    this(listen, home, tls, admin, limits, spool, onEvent, syslog, null);
   }
 
   /**
@@ -79,6 +99,47 @@ public record CoordinatorConfig(
       host = host == null ? "0.0.0.0" : host;
       port = port == null ? Route.USUAL_PORT : port;
       Checks.range("listen.port", port, 0, 65_535);
+    }
+  }
+
+  /**
+   * Where a reverse proxy hands over the WebSockets of sites, in plain HTTP.
+   *
+   * @param url what sites dial: {@code https://HOST[:PORT][/PATH]}
+   * @param host address to listen on; default 127.0.0.1
+   * @param port default 7445
+   * @param proxies addresses or CIDR ranges from which the proxy connects. Loopback is the default
+   *     if the host is loopback; otherwise they must be stated
+   */
+  public record Ingress(String url, String host, Integer port, List<String> proxies) {
+    private static final int USUAL_PORT = 7445;
+
+    /** Fills defaults and checks the values. */
+    public Ingress {
+      required("ingress.url", url);
+      url = Route.toIngress("ingress.url", url).address();
+      host = host == null ? "127.0.0.1" : host;
+      port = port == null ? USUAL_PORT : port;
+      Checks.range("ingress.port", port, 1, 65_535);
+      if (proxies == null ? !HostNames.LOCAL.cover(host) : proxies.isEmpty()) {
+        throw new IllegalArgumentException(
+            "ingress.proxies is missing: list the addresses from which the reverse proxy connects to %s, because only it may say who calls"
+                .formatted(host));
+      }
+      proxies = proxies == null ? TrustedProxies.LOOPBACK : proxies;
+      var unusedChecked = new TrustedProxies(proxies);
+      proxies = List.copyOf(proxies);
+    }
+
+    /** Inside the WebSocket, sites check the coordinator's certificate against the URL's host. */
+    void requireHostIn(X509Certificate certificate) {
+      String dialled = Route.to(url).host();
+      HostNames named = new HostNames(Certificates.hosts(certificate));
+      if (!named.cover(dialled)) {
+        throw UserErrorException.usage(
+            "ingress.url has the host %s, but the coordinator's certificate is for %s: add it by `tributary certs issue --coordinator --host %1$s`"
+                .formatted(dialled, String.join(", ", named.values())));
+      }
     }
   }
 
@@ -370,7 +431,8 @@ public record CoordinatorConfig(
         limits,
         new Spool(true, spool.encrypt(), spool.wrappingKey()),
         onEvent,
-        syslog);
+        syslog,
+        ingress);
   }
 
   /**
@@ -409,7 +471,8 @@ public record CoordinatorConfig(
             spool.encrypt(),
             resolve("spool.wrapping-key", folder, spool.wrappingKey())),
         onEvent == null ? null : onEvent.resolvedAgainst(folder),
-        syslog);
+        syslog,
+        ingress);
   }
 
   private static String resolve(String key, Path folder, String path) {
@@ -446,6 +509,7 @@ public record CoordinatorConfig(
     private Spool spool;
     private EventCommand onEvent;
     private String syslog;
+    private Ingress ingress;
 
     private Builder() {}
 
@@ -490,9 +554,15 @@ public record CoordinatorConfig(
       return this;
     }
 
+    public Builder ingress(Ingress ingress) {
+      this.ingress = ingress;
+      return this;
+    }
+
     /** Makes the record, with the checks of its constructor. */
     public CoordinatorConfig build() {
-      return new CoordinatorConfig(listen, home, tls, admin, limits, spool, onEvent, syslog);
+      return new CoordinatorConfig(
+          listen, home, tls, admin, limits, spool, onEvent, syslog, ingress);
     }
   }
 }

@@ -22,6 +22,7 @@ import io.tributary.common.tls.TlsProvider;
 import io.tributary.common.wire.AuditedWire;
 import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.ProtocolException;
+import io.tributary.common.wire.TrustedProxies;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.WireListener;
 import io.tributary.common.wire.WireServer;
@@ -111,6 +112,8 @@ public final class CoordinatorServer implements AutoCloseable {
       SslContext tls =
           TlsContexts.forCoordinator(
               own, TlsProvider.preferred(), config.tls().requirePostQuantum());
+      Optional<CoordinatorConfig.Ingress> ingress = Optional.ofNullable(config.ingress());
+      ingress.ifPresent(stated -> stated.requireHostIn(own.chain().get(0)));
       Optional<Https> https =
           Optional.ofNullable(config.admin().https())
               .map(page -> config.tls().forPage(page, clock));
@@ -124,7 +127,8 @@ public final class CoordinatorServer implements AutoCloseable {
                   clock,
                   audit));
       Path rootKey = config.tls().authority().resolve(CertificateFiles.ROOT_KEY);
-      if (Files.exists(rootKey) && !HostNames.LOCAL.cover(config.listen().host())) {
+      if (Files.exists(rootKey)
+          && (ingress.isPresent() || !HostNames.LOCAL.cover(config.listen().host()))) {
         LOG.warn(
             "the root's key is on this machine and is not needed: move {} to a safe place",
             rootKey);
@@ -203,6 +207,7 @@ public final class CoordinatorServer implements AutoCloseable {
                   desk,
                   clock));
       wire.serve(api::remote);
+      ingress.ifPresent(this::listenBehind);
       desk.watch(wire, core.sites()::revoked);
       home.publishEndpoint(wire.port(), admin.port());
       core.readExpiriesFrom(desk::expired);
@@ -219,6 +224,15 @@ public final class CoordinatorServer implements AutoCloseable {
         wire.port(),
         admin.port(),
         home.path());
+  }
+
+  private void listenBehind(CoordinatorConfig.Ingress ingress) {
+    int port =
+        wire.listenBehind(
+            new TrustedProxies(ingress.proxies()),
+            new InetSocketAddress(ingress.host(), ingress.port()));
+    workbench.inviteTo(ingress.url());
+    LOG.info("taking the WebSockets of {} on port {} of {}", ingress.url(), port, ingress.host());
   }
 
   /** A site that knows more than the ledger is told nothing of any job. */

@@ -7,6 +7,7 @@ import io.tributary.common.config.UserErrorException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -42,6 +43,22 @@ class CoordinatorConfigTest {
         .hasMessageContaining("tls.directory, or tls.certificate, tls.key and tls.ca");
     assertThatThrownBy(() -> read("home: h\ntls: {directory: d, ca: ca.pem}\n"))
         .hasMessageContaining("either tls.directory");
+  }
+
+  @Test
+  void anIngressBeyondLoopbackMustNameItsProxies() throws IOException {
+    String yaml = "{home: h, tls: {directory: d}, ingress: {url: 'https://a.org/fed'%s}}";
+    assertThat(read(yaml.formatted("")).withKeptSpools().ingress())
+        .isEqualTo(
+            new CoordinatorConfig.Ingress(
+                "https://a.org/fed", "127.0.0.1", 7445, List.of("127.0.0.1", "::1")));
+    for (String open : List.of(", host: 0.0.0.0", ", proxies: []")) {
+      assertThatThrownBy(() -> read(yaml.formatted(open)))
+          .hasMessageContaining("ingress.proxies is missing");
+    }
+    assertThatThrownBy(() -> read(yaml.formatted("").replace("https", "http")))
+        .isInstanceOf(UserErrorException.class)
+        .hasMessageContaining("ingress.url is http://a.org/fed but must be https://");
   }
 
   @Test

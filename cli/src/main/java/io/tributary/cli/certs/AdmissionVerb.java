@@ -19,9 +19,9 @@ abstract class AdmissionVerb extends AuthorityVerb {
 
   @Option(
       names = "--address",
-      paramLabel = "HOST:PORT",
+      paramLabel = "HOST:PORT|URL",
       description =
-          "Where the site reaches the coordinator. Default: the first non-local name in the coordinator's certificate, with the port from a coordinator.yaml beside --dir, or 7443.")
+          "Where the site reaches the coordinator. Default: ingress.url of a coordinator.yaml beside --dir; else the first non-local name in the coordinator's certificate, with that file's port, or 7443.")
   private String address;
 
   @Option(
@@ -31,21 +31,7 @@ abstract class AdmissionVerb extends AuthorityVerb {
 
   final String address() {
     HostNames hosts = authority(null, null).coordinatorHosts();
-    Route route =
-        Route.to(
-            address != null
-                ? address
-                : hosts
-                    .first()
-                    .orElseThrow(
-                        () ->
-                            usage(
-                                "--address is missing: the coordinator's certificate has"
-                                    + " wildcards only")));
-    Path config = directory.toAbsolutePath().resolveSibling("coordinator.yaml");
-    if (address == null && Files.exists(config)) {
-      route = Route.to(route.host() + ":" + CoordinatorConfig.read(config).listen().port());
-    }
+    Route route = address == null ? usualRoute(hosts) : Route.to(address);
     if (!hosts.cover(route.host())) {
       throw usage(
           "the coordinator's certificate is for %s, not for %s: add that by `tributary certs issue --coordinator --host %2$s`"
@@ -59,6 +45,28 @@ abstract class AdmissionVerb extends AuthorityVerb {
                   + " adds a name for others.");
     }
     err().println("The site will dial " + route + "; --address names another.");
+    if (route.isIngress()) {
+      err()
+          .println(
+              "A site of an older release must upgrade first. If the ingress has a certificate of"
+                  + " your organisation's own CA, the site adds --https-ca FILE.");
+    }
     return route.address();
+  }
+
+  private Route usualRoute(HostNames hosts) {
+    Path file = directory.toAbsolutePath().resolveSibling("coordinator.yaml");
+    CoordinatorConfig config = Files.exists(file) ? CoordinatorConfig.read(file) : null;
+    if (config != null && config.ingress() != null) {
+      return Route.to(config.ingress().url());
+    }
+    String host =
+        hosts
+            .first()
+            .orElseThrow(
+                () ->
+                    usage(
+                        "--address is missing: the coordinator's certificate has wildcards only"));
+    return Route.to(config == null ? host : host + ":" + config.listen().port());
   }
 }

@@ -71,6 +71,13 @@ public final class JoinCommand extends Verb {
   private String proxy;
 
   @Option(
+      names = "--https-ca",
+      paramLabel = "FILE",
+      description =
+          "Behind an HTTPS ingress: your organisation's CA, as PEM. Default: the system's.")
+  private Path httpsCa;
+
+  @Option(
       names = "--text",
       paramLabel = "COLUMN",
       description =
@@ -150,7 +157,8 @@ public final class JoinCommand extends Verb {
             threads,
             trainers == null ? List.of() : TrainerRules.read(trainers),
             steward,
-            newRoot);
+            newRoot,
+            httpsCa);
     SiteJoin.Joined joined = new SiteJoin(request, new Printer()).join(given);
     explain(joined.config(), joined.file());
     if (then.service) {

@@ -77,7 +77,7 @@ final class DoctorCommand extends Verb {
 
   @Option(
       names = "--connect",
-      paramLabel = "HOST:PORT",
+      paramLabel = "HOST:PORT|URL",
       description = "Test the TLS handshake with a coordinator.")
   private String connect;
 
@@ -86,6 +86,13 @@ final class DoctorCommand extends Verb {
       paramLabel = "FILE",
       description = "With --connect: the root to verify it against.")
   private Path ca;
+
+  @Option(
+      names = "--https-ca",
+      paramLabel = "FILE",
+      description =
+          "Behind an HTTPS ingress: your organisation's CA, as PEM. Default: the site's, or the system's.")
+  private Path httpsCa;
 
   @Option(
       names = "--proxy",
@@ -156,13 +163,15 @@ final class DoctorCommand extends Verb {
     }
     Map<String, Object> facts = new LinkedHashMap<>();
     if ((ca != null && (connect == null || config != null))
-        || (proxy != null && connect == null && config == null)) {
-      throw usage("--ca goes with --connect alone, --proxy with --connect or --config");
+        || ((proxy != null || httpsCa != null) && connect == null && config == null)) {
+      throw usage(
+          "--ca goes with --connect alone, --proxy with --connect or --config, as does --https-ca");
     }
     if (selfTest
         && (connect != null
             || directory != null
             || proxy != null
+            || httpsCa != null
             || (config != null && python != null))) {
       throw usage(
           "--self-test goes with either --python or --config, and with no option of a link");
@@ -292,8 +301,11 @@ final class DoctorCommand extends Verb {
   /** Returns whether all that could be checked holds. */
   private boolean examineLink(Map<String, Object> facts, List<String> warnings) {
     SiteConfig site = config == null ? null : SiteConfig.read(config);
+    Route named = connect == null ? requireNonNull(site).coordinator().route() : Route.to(connect);
+    boolean takesSitesCa = httpsCa == null && site != null && named.isIngress();
     Route route =
-        (connect == null ? requireNonNull(site).coordinator().route() : Route.to(connect))
+        named
+            .trusting(takesSitesCa ? requireNonNull(site).coordinator().route().httpsCa() : httpsCa)
             .through(
                 proxy == null && site != null ? site.coordinator().proxy() : proxy,
                 System.getenv());

@@ -37,7 +37,7 @@ public abstract class CoordinatorQuestion extends Verb {
   public static final class Remote {
     @Option(
         names = "--coordinator",
-        paramLabel = "HOST[:PORT]",
+        paramLabel = "HOST[:PORT]|URL",
         description = "From another machine, in place of --config: the coordinator's address.")
     private String address;
 
@@ -49,10 +49,19 @@ public abstract class CoordinatorQuestion extends Verb {
             "With --coordinator: your certificate's directory. Default: TRIBUTARY_IDENTITY, or ~/.tributary.")
     private Path identity;
 
+    @Option(
+        names = "--https-ca",
+        paramLabel = "FILE",
+        description =
+            "With an https:// coordinator: your organisation's CA. Default: the system's.")
+    private Path httpsCa;
+
     public boolean isAsked(Path config) {
       Usage.require(
           (config == null) != (address == null),
           "state either --config FILE or --coordinator HOST");
+      Usage.require(
+          httpsCa == null || address != null, "--https-ca goes with --coordinator https://...");
       return address != null;
     }
 
@@ -66,7 +75,8 @@ public abstract class CoordinatorQuestion extends Verb {
           Files.exists(identity.resolve(CertificateFiles.PERSON)),
           "%s has no %s: name the directory of `tributary certs issue --operator NAME` by --identity"
               .formatted(identity, CertificateFiles.PERSON));
-      return new AdminClient(Route.to(address).through(null, System.getenv()), identity);
+      return new AdminClient(
+          Route.to(address).trusting(httpsCa).through(null, System.getenv()), identity);
     }
   }
 }

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param trainers which bring their own data; may be empty
  * @param steward whether a person at the site approves each job
  * @param newRoot whether a site that has joined before may move to another root
+ * @param httpsCa the authority of an ingress's own certificate; by default the system's
  */
 public record JoinRequest(
     @Nullable Path directory,
@@ -26,4 +27,5 @@ public record JoinRequest(
     @Nullable Integer threads,
     List<TrainerRules> trainers,
     boolean steward,
-    boolean newRoot) {}
+    boolean newRoot,
+    @Nullable Path httpsCa) {}

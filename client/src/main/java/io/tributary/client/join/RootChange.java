@@ -73,8 +73,11 @@ final class RootChange {
     SpendAccount account =
         SpendAccount.read(before); // a damaged one stops us before the secret is spent
     X509Certificate left = PemFiles.certificates(directory.resolve(CertificateFiles.ROOT)).get(0);
+    boolean keepsCa = route.isIngress() && route.httpsCa() == null;
     SiteConfig.Coordinator coordinator =
-        new SiteConfig.Coordinator(route.host(), route.port(), before.coordinator().proxy());
+        SiteFile.coordinator(
+            keepsCa ? route.trusting(before.coordinator().route().httpsCa()) : route,
+            before.coordinator().proxy());
     Path staged = directory.resolve("joining-" + root.substring(0, NAME_DIGITS));
     // Other sites know this key in policy.trusted-sites. One that the old operator made is
     // replaced.

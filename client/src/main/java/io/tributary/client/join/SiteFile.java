@@ -58,10 +58,7 @@ final class SiteFile {
         () ->
             SiteConfig.builder()
                 .coordinator(
-                    new SiteConfig.Coordinator(
-                        route.host(),
-                        route.port(),
-                        request.proxy() == null ? route.proxy() : request.proxy()))
+                    coordinator(route, request.proxy() == null ? route.proxy() : request.proxy()))
                 .tls(
                     Kinds.with(
                         SiteConfig.Tls.in(directory),
@@ -73,6 +70,14 @@ final class SiteFile {
                 .trainers(request.trainers())
                 .policy(SitePolicy.builder().approval(approval()).build())
                 .build());
+  }
+
+  /** How a site's file states a route. */
+  static SiteConfig.Coordinator coordinator(Route route, @Nullable String proxy) {
+    String ca = route.httpsCa() == null ? null : absolute(route.httpsCa());
+    return route.isIngress()
+        ? new SiteConfig.Coordinator(null, null, proxy, route.address(), ca)
+        : new SiteConfig.Coordinator(route.host(), route.port(), proxy);
   }
 
   private SitePolicy.@Nullable Approval approval() {
@@ -127,9 +132,19 @@ final class SiteFile {
     return texts.orElse(stated);
   }
 
-  /** The file of an earlier join stays as its owner has left it. */
-  SiteConfig unchanged(Path file) {
+  /**
+   * The file of an earlier join stays as its owner has left it.
+   *
+   * @param moves whether the site moves to a new root, and so gets a new address
+   */
+  SiteConfig unchanged(Path file, Route route, boolean moves) {
     SiteConfig config = SiteConfig.read(file);
+    if (!moves && route.isIngress() && config.coordinator().url() == null) {
+      listener.found(
+          "address",
+          "%s keeps coordinator.host. To use the ingress, replace host and port there by url: %s"
+              .formatted(file, route.address()));
+    }
     DataSource kept = config.data() == null ? DataSource.of("none") : config.data();
     requireSame(
         file, "data.path", request.data() == null ? null : absolute(request.data()), kept.path());
@@ -146,6 +161,13 @@ final class SiteFile {
     requireSame(file, "policy.approval", approval(), config.policy().approval());
     requireSame(file, "training.threads", request.threads(), config.training().threads());
     requireSame(file, "coordinator.proxy", request.proxy(), config.coordinator().proxy());
+    if (!moves && request.httpsCa() != null) {
+      requireSame(
+          file,
+          "coordinator.https-ca",
+          absolute(request.httpsCa()),
+          config.coordinator().httpsCa());
+    }
     requireSame(
         file,
         "tls.require-post-quantum",

@@ -87,6 +87,7 @@ public final class SiteJoin {
   }
 
   private Joined join(SiteName site, String address, String root, Consumer<Enrolment> certify) {
+    Route route = Route.to(address).trusting(request.httpsCa());
     Path directory = request.directory() == null ? directoryOf(site) : request.directory();
     JoinChecks checks = new JoinChecks(directory, listener);
     SiteFile yaml = new SiteFile(request, directory, listener);
@@ -96,14 +97,14 @@ public final class SiteJoin {
       boolean first = !Files.exists(file);
       SiteConfig config =
           first
-              ? yaml.configuration(Route.to(address).through(request.proxy(), System.getenv()))
-              : yaml.unchanged(file);
+              ? yaml.configuration(route.through(request.proxy(), System.getenv()))
+              : yaml.unchanged(file, route, moves);
       checks.checkData(config); // before the secret is spent
       checks.checkDisk(config);
       HomeLock lock = lock(config, moves);
       try (lock) {
         if (moves) {
-          config = new RootChange(directory, config, listener).to(root, Route.to(address), certify);
+          config = new RootChange(directory, config, listener).to(root, route, certify);
         } else {
           certify.accept(new Enrolment(directory, config, listener));
         }

@@ -2,30 +2,51 @@ package io.tributary.common.tls;
 
 import com.google.protobuf.ByteString;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.Sha256;
 import java.security.GeneralSecurityException;
 import java.security.PublicKey;
 import java.security.cert.CertPathValidator;
 import java.security.cert.CertificateEncodingException;
 import java.security.cert.CertificateFactory;
+import java.security.cert.CertificateParsingException;
 import java.security.cert.PKIXParameters;
 import java.security.cert.TrustAnchor;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.Date;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** What authority, coordinator, client and doctor all read from a certificate in the same way. */
 public final class Certificates {
+  /** dNSName and iPAddress of RFC 5280. */
+  private static final Set<Object> HOST_NAME_TYPES = Set.of(2, 7);
+
   /** Certificates begin this much in the past, for machines whose clocks run behind. */
   public static final Duration CLOCK_SKEW = Duration.ofMinutes(5);
 
   private static final Duration LONGEST_WARNING = Duration.ofDays(365);
 
   private Certificates() {}
+
+  /** The names and addresses for which a server's certificate holds. */
+  public static List<String> hosts(X509Certificate server) {
+    try {
+      return Stream.ofNullable(server.getSubjectAlternativeNames())
+          .flatMap(Collection::stream)
+          .filter(name -> HOST_NAME_TYPES.contains(name.get(0)))
+          .map(name -> String.valueOf(name.get(1)))
+          .toList();
+    } catch (CertificateParsingException e) {
+      throw UserErrorException.failed(
+          "the coordinator's certificate has names that cannot be read", e);
+    }
+  }
 
   /** SHA-256 of a certificate, as {@code openssl x509 -fingerprint -sha256} computes it. */
   public static String fingerprint(X509Certificate certificate) {

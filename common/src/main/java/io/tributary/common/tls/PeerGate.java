@@ -56,7 +56,12 @@ public final class PeerGate extends ChannelInboundHandlerAdapter {
 
   /** Makes the gate of a connection that the coordinator accepted. */
   public static PeerGate atCoordinator(Clock clock) {
-    return new PeerGate(CertificateRole.COORDINATOR, CertificateRole.SITE, null, clock);
+    return atCoordinator(null, clock);
+  }
+
+  /** The same with the caller's address for messages; null for that of the channel. */
+  public static PeerGate atCoordinator(String caller, Clock clock) {
+    return new PeerGate(CertificateRole.COORDINATOR, CertificateRole.SITE, caller, clock);
   }
 
   /** Lets this connection speak {@link TlsContexts#HTTP} too. */
@@ -128,7 +133,7 @@ public final class PeerGate extends ChannelInboundHandlerAdapter {
   }
 
   private void examine(ChannelHandlerContext ctx) {
-    SslHandler tls = ctx.pipeline().get(SslHandler.class);
+    SslHandler tls = TlsContexts.innermost(ctx.pipeline());
     String protocol = tls.applicationProtocol();
     if (!TlsContexts.PROTOCOL.equals(protocol)
         && !(takesHttp && TlsContexts.HTTP.equals(protocol))) {

@@ -3,6 +3,8 @@ package io.tributary.common.tls;
 import static io.tributary.common.config.UserErrorException.refused;
 
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelPipeline;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.ApplicationProtocolConfig.Protocol;
 import io.netty.handler.ssl.ApplicationProtocolConfig.SelectedListenerFailureBehavior;
@@ -17,6 +19,7 @@ import io.tributary.common.config.UserErrorException;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
@@ -158,6 +161,17 @@ public final class TlsContexts {
   public static SslHandler dialing(
       SslContext site, ByteBufAllocator allocator, String host, int port) {
     return bounded(site.newHandler(allocator, withoutBrackets(host), port));
+  }
+
+  /** The handler of a connection's mutual TLS, or null. An ingress's HTTPS stands before it. */
+  public static SslHandler innermost(ChannelPipeline pipeline) {
+    SslHandler last = null;
+    for (Map.Entry<String, ChannelHandler> entry : pipeline) {
+      if (entry.getValue() instanceof SslHandler tls) {
+        last = tls;
+      }
+    }
+    return last;
   }
 
   /** A host as it is looked up: an IPv6 address without the brackets of {@code [::1]:7443}. */

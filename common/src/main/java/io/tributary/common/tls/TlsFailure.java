@@ -207,7 +207,7 @@ public final class TlsFailure {
   }
 
   /** From the outside in; bounded, because a cause may be its own ancestor. */
-  private static List<Throwable> causes(Throwable failure) {
+  static List<Throwable> causes(Throwable failure) {
     List<Throwable> causes = new ArrayList<>();
     for (Throwable t = failure; t != null && causes.size() < MAX_CAUSES; t = t.getCause()) {
       causes.add(t);

@@ -56,15 +56,14 @@ final class ConnectionQuota {
     private final Channel channel;
     private final long waitMillis;
     private final String address; // null where it does not count
+    private boolean released; // guarded by the quota
 
-    private Share(Channel channel) {
+    private Share(Channel channel, InetAddress counted) {
       this.channel = channel;
-      InetAddress remote =
-          channel.remoteAddress() instanceof InetSocketAddress inet ? inet.getAddress() : null;
       this.address =
-          remote == null || remote.equals(NetUtil.LOCALHOST4) || remote.equals(NetUtil.LOCALHOST6)
+          counted == null
               ? null
-              : HexFormat.of().formatHex(Arrays.copyOf(remote.getAddress(), Long.BYTES));
+              : HexFormat.of().formatHex(Arrays.copyOf(counted.getAddress(), Long.BYTES));
       this.waitMillis =
           address == null ? 0 : failures.take(address, 1, WireLimits.HANDSHAKE_WAIT_MILLIS);
     }
@@ -72,6 +71,23 @@ final class ConnectionQuota {
     /** How long the handshake waits, because many of this address have failed. */
     long waitMillis() {
       return waitMillis;
+    }
+
+    /** Begins the handshake after {@link #waitMillis}. Until then the channel is not read. */
+    void whenDue(Runnable handshake) {
+      if (waitMillis == 0) {
+        handshake.run();
+        return;
+      }
+      channel.config().setAutoRead(false);
+      Runnable due =
+          () -> {
+            if (channel.isActive()) {
+              handshake.run();
+              channel.config().setAutoRead(true);
+            }
+          };
+      var unused = channel.eventLoop().schedule(due, waitMillis, TimeUnit.MILLISECONDS);
     }
 
     /** TLS has proved a site; throws a {@link ProtocolException} when it connects too often. */
@@ -112,10 +128,12 @@ final class ConnectionQuota {
       }
     }
 
-    private void closed() {
+    /** The connection no longer counts here. */
+    void release() {
       synchronized (ConnectionQuota.this) {
         handshakes.remove(this);
-        connections--;
+        connections -= released ? 0 : 1;
+        released = true;
       }
     }
   }
@@ -126,7 +144,24 @@ final class ConnectionQuota {
    * @return null when there is no room; the caller closes the channel
    */
   Share take(Channel channel) {
-    Share share = new Share(channel);
+    InetAddress remote =
+        channel.remoteAddress() instanceof InetSocketAddress inet ? inet.getAddress() : null;
+    boolean exempt = NetUtil.LOCALHOST4.equals(remote) || NetUtil.LOCALHOST6.equals(remote);
+    return take(channel, exempt ? null : remote);
+  }
+
+  /** The same for a caller behind a reverse proxy. No such caller is exempt, not even loopback. */
+  Share takeForwarded(Channel channel, InetAddress caller) {
+    return take(channel, caller);
+  }
+
+  /** The same for a reverse proxy that has not yet said who calls. */
+  Share takeWithoutAddress(Channel channel) {
+    return take(channel, null);
+  }
+
+  private Share take(Channel channel, InetAddress counted) {
+    Share share = new Share(channel, counted);
     Share evicted;
     synchronized (this) {
       if (share.waitMillis < 0 || connections >= limits.maxConnections()) {
@@ -136,7 +171,7 @@ final class ConnectionQuota {
       connections++;
       handshakes.add(share);
     }
-    channel.closeFuture().addListener(closed -> share.closed());
+    channel.closeFuture().addListener(closed -> share.release());
     if (evicted != null) {
       // Its session tells the reason with those of all strangers: anybody can bring this about.
       evicted

@@ -10,8 +10,10 @@ import java.net.InetSocketAddress;
 import java.net.URLDecoder;
 import java.nio.channels.UnresolvedAddressException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -21,8 +23,11 @@ import java.util.regex.Pattern;
  * @param host as the user wrote it: the coordinator's certificate must carry it
  * @param proxy {@code http://[USER:PASSWORD@]HOST:PORT} of a proxy that knows CONNECT; null for
  *     none
+ * @param path of an ingress, a reverse proxy that carries the connection in a WebSocket; null for
+ *     the coordinator's own port
+ * @param httpsCa the authority of the ingress's own certificate; null for the system's
  */
-public record Route(String host, int port, String proxy) {
+public record Route(String host, int port, String proxy, String path, Path httpsCa) {
   /** Stated as a proxy: none, whatever the environment says. */
   public static final String DIRECT = "none";
 
@@ -34,24 +39,66 @@ public record Route(String host, int port, String proxy) {
   private static final Pattern PROXY =
       Pattern.compile(
           "(?:http://)?(?![a-z0-9]+://)(?:(?<user>[^:]*):(?<password>.*)@)?" + HOST + "/?");
+  private static final Pattern URL =
+      Pattern.compile("(?i:https)://" + HOST + "(?<path>/[\\w./~-]{0,200})?");
   private static final int HTTP_PORT = 80;
+  private static final int HTTPS_PORT = 443;
 
   /** Checks the proxy's form; the message leaves the value out, which may hold a password. */
   public Route {
     if (proxy != null) {
       var unused = port(parts(proxy), HTTP_PORT);
     }
+    if (httpsCa != null && path == null) {
+      throw usage(
+          "--https-ca is for an https:// address, but the coordinator is at %s:%d: leave it out"
+              .formatted(host, port));
+    }
   }
 
-  /** Reads {@code HOST} or {@code HOST:PORT}. */
+  /** The way to the coordinator's own port. */
+  public Route(String host, int port, String proxy) {
+    this(host, port, proxy, null, null);
+  }
+
+  /** Reads {@code HOST}, {@code HOST:PORT}, or the URL of an ingress. */
   public static Route to(String address) {
+    if (address.contains("://")) {
+      return toIngress("the address", address);
+    }
     Matcher parts = ADDRESS.matcher(address);
     if (!parts.matches()) {
       throw usage(
-          "the address is %s but must be HOST:PORT, an IPv6 address in brackets"
+          "the address is %s but must be HOST:PORT, an IPv6 address in brackets, or https://HOST/PATH"
               .formatted(OneLine.of(address)));
     }
     return new Route(parts.group("host"), port(parts, USUAL_PORT), null);
+  }
+
+  /**
+   * Reads {@code https://HOST[:PORT][/PATH]}.
+   *
+   * @param name what a message calls the URL
+   */
+  public static Route toIngress(String name, String url) {
+    Matcher parts = URL.matcher(url);
+    if (!parts.matches()) {
+      throw usage(
+          "%s is %s but must be https://HOST[:PORT][/PATH], with only letters, digits and / . _ ~ - in the path"
+              .formatted(name, OneLine.of(url.replaceFirst("//.*@", "//***@"))));
+    }
+    String path = Objects.requireNonNullElse(parts.group("path"), "/");
+    return new Route(parts.group("host"), port(parts, HTTPS_PORT), null, path, null);
+  }
+
+  /** Whether it leads through a reverse proxy. */
+  public boolean isIngress() {
+    return path != null;
+  }
+
+  /** The same with this authority for the ingress; null for the system's. */
+  public Route trusting(Path ca) {
+    return new Route(host, port, proxy, path, ca);
   }
 
   /**
@@ -62,17 +109,22 @@ public record Route(String host, int port, String proxy) {
    */
   public Route through(String stated, Map<String, String> environment) {
     if (stated != null) {
-      return new Route(host, port, stated.equals(DIRECT) ? null : stated);
+      return new Route(host, port, stated.equals(DIRECT) ? null : stated, path, httpsCa);
     }
     String found = variable("HTTPS_PROXY", environment);
     boolean direct =
         found.isEmpty() || NoProxy.exempts(variable("NO_PROXY", environment), host, port);
-    return new Route(host, port, direct ? null : found);
+    return new Route(host, port, direct ? null : found, path, httpsCa);
   }
 
-  /** {@code HOST:PORT}. */
+  /** {@code HOST:PORT}, or the URL of an ingress. */
   public String address() {
-    return host + ":" + port;
+    return isIngress() ? "https://" + authority() + path : authority();
+  }
+
+  /** As in the header Host. */
+  String authority() {
+    return isIngress() && port == HTTPS_PORT ? host : host + ":" + port;
   }
 
   /** A proxy as it may be shown. */

@@ -22,8 +22,10 @@ import io.netty.resolver.NoopAddressResolverGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.GenericFutureListener;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.page.PageServer;
 import io.tributary.common.tls.CertificateRole;
+import io.tributary.common.tls.OuterTls;
 import io.tributary.common.tls.PeerGate;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.tls.TlsContexts;
@@ -66,7 +68,7 @@ public final class WireClient implements AutoCloseable {
 
   /**
    * Opens a connection: TCP, TLS, hello and welcome, within {@link
-   * WireLimits#handshakeTimeoutMillis} each for TCP and the rest.
+   * WireLimits#handshakeTimeoutMillis} each for TCP, an ingress's WebSocket, and the rest.
    *
    * @param host as the user wrote it: the coordinator's certificate must carry it
    * @param tls {@link TlsContexts#forSite}
@@ -166,7 +168,7 @@ public final class WireClient implements AutoCloseable {
     @Override
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
       if (event instanceof PeerGate.Opened) {
-        verified.accept(context.pipeline().get(SslHandler.class).engine().getSession());
+        verified.accept(TlsContexts.innermost(context.pipeline()).engine().getSession());
         var unused = context.writeAndFlush(FrameEncoder.control(context.alloc(), request));
       } else if (event instanceof PeerGate.Refused refused) {
         // In the next turn: where a proxy has failed, its reason comes first.
@@ -217,10 +219,12 @@ public final class WireClient implements AutoCloseable {
         decoder ->
             new AdminHttp.Asking(
                 new AdminHttp.Request(
-                    null, route.address(), method, path, ByteString.copyFrom(body), false),
+                    null, route.authority(), method, path, ByteString.copyFrom(body), false),
                 answer),
         answer);
-    return answer.orTimeout(2 * WireLimits.DEFAULT.handshakeTimeoutMillis(), TimeUnit.MILLISECONDS);
+    int steps = route.isIngress() ? 3 : 2;
+    return answer.orTimeout(
+        steps * WireLimits.DEFAULT.handshakeTimeoutMillis(), TimeUnit.MILLISECONDS);
   }
 
   private void dial(
@@ -232,6 +236,17 @@ public final class WireClient implements AutoCloseable {
     String host = route.host();
     int port = route.port();
     String dialed = route.address();
+    Consumer<String> fail =
+        reason -> connected.completeExceptionally(new WireConnectException(reason, null));
+    SslContext https;
+    try {
+      https = route.isIngress() ? OuterTls.context(route.httpsCa()) : null;
+    } catch (UserErrorException e) {
+      fail.accept(
+          "the ingress at %s is not dialled: its certificate needs a CA, but %s. Check --https-ca or coordinator.https-ca"
+              .formatted(dialed, e.getMessage()));
+      return;
+    }
     GenericFutureListener<io.netty.util.concurrent.Future<Object>> explain =
         step -> {
           if (!step.isSuccess()) {
@@ -239,7 +254,7 @@ public final class WireClient implements AutoCloseable {
                 route.proxy() == null
                     ? TlsFailure.explain(step.cause(), CertificateRole.SITE, dialed)
                     : route.explainProxy(step.cause());
-            connected.completeExceptionally(new WireConnectException(reason, null));
+            fail.accept(reason);
           }
         };
     ChannelFuture dialing =
@@ -266,13 +281,16 @@ public final class WireClient implements AutoCloseable {
                       tunnel.connectFuture().addListener(explain);
                       channel.pipeline().addLast(tunnel);
                     }
-                    SslHandler handshake = TlsContexts.dialing(tls, channel.alloc(), host, port);
-                    handshake.setHandshakeTimeoutMillis(limits.handshakeTimeoutMillis());
-                    FrameDecoder decoder = new FrameDecoder(limits.forBases());
-                    channel
-                        .pipeline()
-                        .addLast(handshake, PeerGate.atSite(route.toString(), clock), decoder)
-                        .addLast(last.apply(decoder));
+                    Runnable inner = () -> secure(channel, route, tls, limits, last);
+                    if (https == null) {
+                      inner.run();
+                    } else {
+                      long millis = limits.handshakeTimeoutMillis();
+                      SslHandler outer = TlsContexts.dialing(https, channel.alloc(), host, port);
+                      channel
+                          .pipeline()
+                          .addLast(new IngressDialer(route, outer, millis, inner, fail));
+                    }
                   }
                 })
             .connect(InetSocketAddress.createUnresolved(TlsContexts.withoutBrackets(host), port));
@@ -285,6 +303,21 @@ public final class WireClient implements AutoCloseable {
                 var unusedClose = channel.close();
               }
             });
+  }
+
+  private void secure(
+      Channel channel,
+      Route route,
+      SslContext tls,
+      WireLimits limits,
+      Function<FrameDecoder, ChannelHandler> last) {
+    SslHandler handshake = TlsContexts.dialing(tls, channel.alloc(), route.host(), route.port());
+    handshake.setHandshakeTimeoutMillis(limits.handshakeTimeoutMillis());
+    FrameDecoder decoder = new FrameDecoder(limits.forBases());
+    channel
+        .pipeline()
+        .addLast(handshake, PeerGate.atSite(route.toString(), clock), decoder)
+        .addLast(last.apply(decoder));
   }
 
   static String hostAndPort(InetSocketAddress address) {

@@ -34,6 +34,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /** The coordinator's end of the wire: accepts sites, and persons who ask the admin API. */
@@ -63,6 +64,7 @@ public final class WireServer implements AutoCloseable {
   private final Set<WireSession> sessions = ConcurrentHashMap.newKeySet();
   private final EventLoopGroup group;
   private Channel listening;
+  private volatile Channel ingress; // null without one
   private volatile Function<AdminHttp.Request, CompletableFuture<PageServer.Answer>>
       admin; // null without one
 
@@ -120,6 +122,25 @@ public final class WireServer implements AutoCloseable {
   }
 
   private void listen(InetSocketAddress address) {
+    listening = bind(address, this::accept);
+    var unused =
+        group.scheduleWithFixedDelay(
+            strangers::tell, StrangerLog.QUIET_MILLIS, StrangerLog.QUIET_MILLIS / 4, MILLISECONDS);
+  }
+
+  /**
+   * Also takes connections inside the WebSockets of a reverse proxy, under the same quotas. Once.
+   *
+   * @return the port on which it listens for plain HTTP
+   * @throws UserErrorException when the address cannot be listened on
+   */
+  public int listenBehind(TrustedProxies proxies, InetSocketAddress address) {
+    ingress =
+        bind(address, new IngressAcceptor(proxies, limits, quota, strangers, this::secure)::accept);
+    return ((InetSocketAddress) ingress.localAddress()).getPort();
+  }
+
+  private Channel bind(InetSocketAddress address, Consumer<SocketChannel> acceptor) {
     ChannelFuture bound =
         new ServerBootstrap()
             .group(group)
@@ -138,7 +159,7 @@ public final class WireServer implements AutoCloseable {
                 new ChannelInitializer<SocketChannel>() {
                   @Override
                   protected void initChannel(SocketChannel channel) {
-                    accept(channel);
+                    acceptor.accept(channel);
                   }
                 })
             .bind(address)
@@ -156,10 +177,7 @@ public final class WireServer implements AutoCloseable {
                       : cause + "; is another coordinator running, or the port taken?"),
           bound.cause());
     }
-    listening = bound.channel();
-    var unused =
-        group.scheduleWithFixedDelay(
-            strangers::tell, StrangerLog.QUIET_MILLIS, StrangerLog.QUIET_MILLIS / 4, MILLISECONDS);
+    return bound.channel();
   }
 
   static WriteBufferWaterMark waterMark(WireLimits limits) {
@@ -177,28 +195,13 @@ public final class WireServer implements AutoCloseable {
       var unused = channel.close();
       return;
     }
-    if (share.waitMillis() == 0) {
-      secure(channel, peer, share);
-      return;
-    }
-    channel.config().setAutoRead(false);
-    var unused =
-        channel
-            .eventLoop()
-            .schedule(
-                () -> {
-                  if (channel.isActive()) {
-                    secure(channel, peer, share);
-                    channel.config().setAutoRead(true);
-                  }
-                },
-                share.waitMillis(),
-                MILLISECONDS);
+    share.whenDue(() -> secure(channel, share));
   }
 
-  private void secure(SocketChannel channel, String peer, ConnectionQuota.Share share) {
+  private void secure(SocketChannel channel, ConnectionQuota.Share share) {
+    String peer = ForwardedAddress.describe(channel);
     SslHandler handshake = TlsContexts.accepting(tls, channel.alloc());
-    PeerGate gate = PeerGate.atCoordinator(clock);
+    PeerGate gate = PeerGate.atCoordinator(peer, clock);
     if (registrar.invites()) {
       gate.takeGuests(handshake);
     }
@@ -259,6 +262,9 @@ public final class WireServer implements AutoCloseable {
   @Override
   public void close() {
     listening.close().awaitUninterruptibly(limits.closeTimeoutMillis());
+    if (ingress != null) {
+      ingress.close().awaitUninterruptibly(limits.closeTimeoutMillis());
+    }
     Refusal refusal =
         Refusal.newBuilder()
             .setCode(RefusalCode.REFUSAL_CODE_SHUTTING_DOWN)

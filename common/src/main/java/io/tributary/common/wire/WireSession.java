@@ -275,7 +275,7 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
             .executor()
             .scheduleWithFixedDelay(this::tick, millis, millis, TimeUnit.MILLISECONDS);
     state = State.OPEN;
-    SslHandler tls = context.pipeline().get(SslHandler.class);
+    SslHandler tls = TlsContexts.innermost(context.pipeline());
     LOG.info(
         "{}: connected{}",
         this,
@@ -400,7 +400,7 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
             : limits.closeTimeoutMillis();
     timer = context.executor().schedule(this::disconnect, millis, TimeUnit.MILLISECONDS);
     context.channel().config().setAutoRead(true);
-    SslHandler tls = context.pipeline().get(SslHandler.class);
+    SslHandler tls = TlsContexts.innermost(context.pipeline());
     if (tls == null) {
       context.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
     } else {
@@ -531,7 +531,7 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
 
   @Override
   public SocketAddress remoteAddress() {
-    return context.channel().remoteAddress();
+    return ForwardedAddress.orRemote(context.channel());
   }
 
   @Override

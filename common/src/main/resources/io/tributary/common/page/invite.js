@@ -15,7 +15,7 @@ const LIVES = [1, 3, 7, 30].map(days => ({value: String(24 * days), label: days 
 export function invitationForm(usualAddress, invited) {
   const name = control({key: 'site', label: 'Site name', type: 'text', hint: 'Such as st-marys. Reports and other sites may show it.'});
   const hours = control({key: 'hours', label: 'Expires after', type: 'choice', choices: LIVES, value: '72'});
-  const address = control({key: 'address', label: 'Coordinator address', type: 'text', value: usualAddress, hint: 'The host and port that the site connects to.'});
+  const address = control({key: 'address', label: 'Coordinator address', type: 'text', value: usualAddress, hint: 'The host and port that the site connects to, or the URL of an ingress.'});
   const activity = new Activity();
   const result = el('div');
 

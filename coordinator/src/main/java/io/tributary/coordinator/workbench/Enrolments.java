@@ -35,6 +35,7 @@ final class Enrolments {
   private final SiteRegister register;
   private final IntSupplier port;
   private final Clock clock;
+  private volatile @Nullable String ingress;
 
   record Site(String site, String state, @Nullable String until) {}
 
@@ -109,8 +110,13 @@ final class Enrolments {
         .coordinatorHosts();
   }
 
+  void inviteTo(String url) {
+    ingress = url;
+  }
+
   private String usualAddress() {
-    return hosts().first().map(host -> host + ":" + port.getAsInt()).orElse("");
+    return Objects.requireNonNullElseGet(
+        ingress, () -> hosts().first().map(host -> host + ":" + port.getAsInt()).orElse(""));
   }
 
   private Answer invite(Route.Call call) throws IOException {

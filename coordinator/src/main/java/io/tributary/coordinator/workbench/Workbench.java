@@ -61,6 +61,11 @@ public final class Workbench implements AutoCloseable {
     tasks.workBy(new WorkerProcess(worker));
   }
 
+  /** Makes the URL of an ingress the usual address in invitations. */
+  public void inviteTo(String url) {
+    enrolments.inviteTo(url);
+  }
+
   /** All that it answers. */
   public List<Route> routes() {
     List<Route> routes = new ArrayList<>(enrolments.routes());

@@ -86,6 +86,13 @@ class WorkbenchTest {
   }
 
   @Test
+  void behindAnIngressAnInvitationCarriesItsUrl() throws IOException {
+    workbench.inviteTo("https://localhost/tributary");
+    assertThat(post(Role.OPERATOR, "/v1/sites/north/invite", "{\"hours\":1}").body())
+        .contains("tributary://north@https+localhost+tributary/");
+  }
+
+  @Test
   void anInvitationIsAuditedWithoutItsSecretAndCanBeWithdrawn() throws IOException {
     Invitation made =
         Invitation.parse(
