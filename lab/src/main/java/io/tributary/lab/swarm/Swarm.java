@@ -6,6 +6,7 @@ import io.tributary.common.tls.SiteName;
 import io.tributary.common.tls.TlsContexts;
 import io.tributary.common.tls.TlsMaterial;
 import io.tributary.common.tls.TlsProvider;
+import io.tributary.common.wire.Route;
 import io.tributary.common.wire.WireClient;
 import io.tributary.common.wire.WireLimits;
 import java.nio.file.Path;
@@ -27,21 +28,15 @@ final class Swarm implements AutoCloseable {
 
   private static final String SOFTWARE = "tributary-swarm";
 
-  private final String host;
-  private final int port;
+  private final Route route;
   private final WireLimits limits;
   private final List<WireClient> loops = new ArrayList<>();
   private final List<SslContext> contexts = new ArrayList<>();
 
   /** Reads the certificates of the clients; nothing is opened yet. */
   Swarm(
-      String host,
-      int port,
-      WireLimits limits,
-      List<SiteName> names,
-      Function<SiteName, Path> certificates) {
-    this.host = host;
-    this.port = port;
+      Route route, WireLimits limits, List<SiteName> names, Function<SiteName, Path> certificates) {
+    this.route = route;
     this.limits = limits;
     for (SiteName name : names) {
       contexts.add(
@@ -89,8 +84,7 @@ final class Swarm implements AutoCloseable {
     SwarmClient site = sites.get(client);
     return loops
         .get(client % LOOPS)
-        .connect(
-            host, port, contexts.get(client), limits, site.name(), SOFTWARE, ByteString.EMPTY, site)
+        .connect(route, contexts.get(client), limits, site.name(), SOFTWARE, ByteString.EMPTY, site)
         .thenCompose(connected -> connectNext(sites, next));
   }
 

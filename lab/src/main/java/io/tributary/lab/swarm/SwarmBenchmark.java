@@ -14,6 +14,7 @@ import io.tributary.common.tls.SiteName;
 import io.tributary.common.tls.TlsContexts;
 import io.tributary.common.tls.TlsMaterial;
 import io.tributary.common.tls.TlsProvider;
+import io.tributary.common.wire.Route;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.lab.limits.MachineLimits;
@@ -76,9 +77,22 @@ public final class SwarmBenchmark {
   private final List<SiteName> names;
   private final Deltas deltas;
   private final KeptModels kept;
+  private final Ingress ingress; // null where sites connect directly
+
+  /**
+   * A reverse proxy that runs already.
+   *
+   * @param port on loopback, where it expects the coordinator
+   */
+  public record Ingress(Route route, int port) {}
 
   private SwarmBenchmark(
-      SwarmOptions options, Path directory, Launcher launcher, Consumer<String> progress) {
+      SwarmOptions options,
+      Path directory,
+      Launcher launcher,
+      Consumer<String> progress,
+      Ingress ingress) {
+    this.ingress = ingress;
     this.options = options;
     this.directory = directory;
     this.launcher = launcher;
@@ -105,7 +119,18 @@ public final class SwarmBenchmark {
   public static SwarmResult run(
       SwarmOptions options, Path directory, Launcher launcher, Consumer<String> progress)
       throws IOException, InterruptedException {
-    return new SwarmBenchmark(options, directory, launcher, progress).run();
+    return run(options, directory, launcher, progress, null);
+  }
+
+  /** The same through an ingress, or directly if that is null. */
+  public static SwarmResult run(
+      SwarmOptions options,
+      Path directory,
+      Launcher launcher,
+      Consumer<String> progress,
+      Ingress ingress)
+      throws IOException, InterruptedException {
+    return new SwarmBenchmark(options, directory, launcher, progress, ingress).run();
   }
 
   private static WireLimits siteLimits() {
@@ -142,8 +167,7 @@ public final class SwarmBenchmark {
             TlsProvider.preferred());
     try (Swarm swarm =
             new Swarm(
-                HOST,
-                port,
+                ingress == null ? new Route(HOST, port, null) : ingress.route(),
                 limits,
                 names,
                 name ->
@@ -212,6 +236,12 @@ public final class SwarmBenchmark {
         home.coordinatorConfig(),
         "limits:\n  idle-timeout-millis: " + IDLE_TIMEOUT_MILLIS + "\n",
         StandardOpenOption.APPEND);
+    if (ingress != null) {
+      Files.writeString(
+          home.coordinatorConfig(),
+          "ingress: {url: '%s', port: %d}\n".formatted(ingress.route().address(), ingress.port()),
+          StandardOpenOption.APPEND);
+    }
     return home;
   }
 
