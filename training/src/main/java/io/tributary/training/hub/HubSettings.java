@@ -2,6 +2,7 @@ package io.tributary.training.hub;
 
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.system.HttpAddresses;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -24,7 +25,7 @@ final class HubSettings {
   /** The hub's address, without a slash at its end. */
   URI endpoint() {
     String stated = variable("HF_ENDPOINT").orElse("https://huggingface.co");
-    return Web.address(stated.replaceFirst("/+$", ""))
+    return HttpAddresses.parse(stated.replaceFirst("/+$", ""))
         .filter(address -> address.getUserInfo() == null && address.getQuery() == null)
         .orElseThrow(
             () ->

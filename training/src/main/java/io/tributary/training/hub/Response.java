@@ -1,5 +1,6 @@
 package io.tributary.training.hub;
 
+import io.tributary.common.system.HttpAddresses;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
@@ -29,7 +30,8 @@ record Response(URI address, int status, HttpURLConnection connection) implement
   URI location() throws IOException {
     Optional<URI> next;
     try {
-      next = header("Location").flatMap(text -> Web.address(address.resolve(text).toString()));
+      next =
+          header("Location").flatMap(text -> HttpAddresses.parse(address.resolve(text).toString()));
     } catch (IllegalArgumentException malformed) {
       next = Optional.empty();
     }

@@ -1,16 +1,16 @@
 package io.tributary.training.hub;
 
 import io.tributary.common.config.OneLine;
+import io.tributary.common.system.HttpAddresses;
+import io.tributary.common.system.Proxies;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.HttpURLConnection;
 import java.net.SocketTimeoutException;
 import java.net.URI;
-import java.net.URISyntaxException;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -136,26 +136,9 @@ public final class Web {
     }
   }
 
-  /** The text as an HTTP or HTTPS address, if it is one. */
-  static Optional<URI> address(String text) {
-    try {
-      return Optional.of(new URI(text))
-          .filter(
-              uri ->
-                  text.matches("https?://.+") && uri.getHost() != null && uri.getPort() <= 0xffff);
-    } catch (URISyntaxException e) {
-      return Optional.empty();
-    }
-  }
-
-  static int port(URI address) {
-    int usual = address.getScheme().equals("https") ? 443 : 80;
-    return address.getPort() < 0 ? usual : address.getPort();
-  }
-
   static boolean sameOrigin(URI one, URI other) {
     return one.getScheme().equals(other.getScheme())
         && one.getHost().equalsIgnoreCase(other.getHost())
-        && port(one) == port(other);
+        && HttpAddresses.port(one) == HttpAddresses.port(other);
   }
 }

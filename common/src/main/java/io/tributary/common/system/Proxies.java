@@ -1,6 +1,5 @@
-package io.tributary.training.hub;
+package io.tributary.common.system;
 
-import io.tributary.common.system.NoProxy;
 import java.io.IOException;
 import java.net.Authenticator;
 import java.net.HttpURLConnection;
@@ -13,17 +12,18 @@ import java.util.Map;
 import java.util.Optional;
 
 /** Routes a connection as {@code HTTPS_PROXY}, {@code HTTP_PROXY} and their kin say. */
-final class Proxies {
+public final class Proxies {
   private static final String BARRED_IN_TUNNELS = "jdk.http.auth.tunneling.disabledSchemes";
 
   private final Map<String, String> environment;
 
-  Proxies(Map<String, String> environment) {
+  /** Takes the variables from {@code environment}. */
+  public Proxies(Map<String, String> environment) {
     this.environment = Map.copyOf(environment);
   }
 
   /** A connection that is not made yet. Without a variable, Java's own proxy settings hold. */
-  HttpURLConnection connection(URI address) throws IOException {
+  public HttpURLConnection connection(URI address) throws IOException {
     URI proxy = proxyFor(address).orElse(null);
     if (proxy == null) {
       return (HttpURLConnection) address.toURL().openConnection();
@@ -35,7 +35,8 @@ final class Proxies {
     }
     Proxy through =
         new Proxy(
-            Proxy.Type.HTTP, InetSocketAddress.createUnresolved(proxy.getHost(), Web.port(proxy)));
+            Proxy.Type.HTTP,
+            InetSocketAddress.createUnresolved(proxy.getHost(), HttpAddresses.port(proxy)));
     HttpURLConnection connection = (HttpURLConnection) address.toURL().openConnection(through);
     if (login != null) {
       connection.setAuthenticator(new ProxyLogin(login));
@@ -48,10 +49,10 @@ final class Proxies {
     String name = variable(own).isEmpty() ? "ALL_PROXY" : own;
     String stated = variable(name);
     if (stated.isEmpty()
-        || NoProxy.exempts(variable("NO_PROXY"), address.getHost(), Web.port(address))) {
+        || NoProxy.exempts(variable("NO_PROXY"), address.getHost(), HttpAddresses.port(address))) {
       return Optional.empty();
     }
-    Optional<URI> proxy = Web.address(stated.contains("://") ? stated : "http://" + stated);
+    Optional<URI> proxy = HttpAddresses.parse(stated.contains("://") ? stated : "http://" + stated);
     if (proxy.isEmpty() || !proxy.get().getScheme().equals("http")) {
       throw new IOException(name + " must be http://[USER:PASSWORD@]HOST:PORT");
     }

@@ -1,4 +1,4 @@
-package io.tributary.training.hub;
+package io.tributary.common.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
