@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /** One request and its answer, for a thread that may block. */
@@ -85,6 +86,15 @@ public final class Exchange {
   /** The body as text, without waiting: empty if it is more than a few kilobytes. */
   public String shortText() throws IOException {
     return connection.hasArrived() ? new String(body(), StandardCharsets.UTF_8).strip() : "";
+  }
+
+  /**
+   * Leaves the answer to another thread, so that slow work keeps none of the listener's.
+   *
+   * @throws java.util.concurrent.RejectedExecutionException if the executor has no room
+   */
+  public void handOver(Executor executor, Runnable answer) {
+    connection.handleOn(executor, answer);
   }
 
   /** Sets a header of the answer. */

@@ -25,6 +25,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +45,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   private final Consumer<Exchange> handler;
   private final CompletableFuture<byte[]> body = new CompletableFuture<>();
   private final CompletableFuture<Boolean> arrived = new CompletableFuture<>();
+  private final AtomicInteger workers = new AtomicInteger();
   private ByteArrayOutputStream received = new ByteArrayOutputStream();
   private @Nullable HttpRequest undispatched;
   private @Nullable Future<?> deadline;
@@ -104,18 +106,29 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     channel.config().setAutoRead(false);
     handled = true;
     try {
-      threads.execute(
+      handleOn(threads, () -> handler.accept(exchange));
+    } catch (RejectedExecutionException e) {
+      refuse(HttpResponseStatus.SERVICE_UNAVAILABLE);
+    }
+  }
+
+  /** The last of the request's threads to finish cuts it off, if none has answered. */
+  void handleOn(Executor executor, Runnable work) {
+    workers.incrementAndGet();
+    try {
+      executor.execute(
           () -> {
             try {
-              handler.accept(exchange);
+              work.run();
             } finally {
-              if (handled) {
+              if (workers.decrementAndGet() == 0 && handled) {
                 cut();
               }
             }
           });
     } catch (RejectedExecutionException e) {
-      refuse(HttpResponseStatus.SERVICE_UNAVAILABLE);
+      workers.decrementAndGet();
+      throw e;
     }
   }
 
