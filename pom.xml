@@ -117,6 +117,8 @@
     <commons.compress.version>1.28.0</commons.compress.version>
     <jsoup.version>1.24.1</jsoup.version>
     <micrometer.version>1.18.1</micrometer.version>
+    <nimbus.oidc.version>11.39</nimbus.oidc.version>
+    <nimbus.jose.version>10.9.1</nimbus.jose.version>
     <jmh.version>1.37</jmh.version>
     <djl.version>0.40.0</djl.version>
     <onnxruntime.version>1.23.2</onnxruntime.version>
@@ -234,6 +236,16 @@
         <groupId>io.netty</groupId>
         <artifactId>netty-tcnative-boringssl-static</artifactId>
         <version>${netty.tcnative.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.nimbusds</groupId>
+        <artifactId>oauth2-oidc-sdk</artifactId>
+        <version>${nimbus.oidc.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.nimbusds</groupId>
+        <artifactId>nimbus-jose-jwt</artifactId>
+        <version>${nimbus.jose.version}</version>
       </dependency>
       <dependency>
         <groupId>org.xerial</groupId>

@@ -215,6 +215,7 @@ public final class ClientAgent implements AutoCloseable {
                       https ->
                           PageCertificate.load(
                               https, config.tls().requirePostQuantum(), options.clock())),
+              Optional.ofNullable(config.admin()).map(SiteConfig.Admin::signOn),
               page(config));
     } catch (IOException e) {
       throw failed(

@@ -10,6 +10,7 @@ import io.tributary.client.internal.datasets.DatasetChecks;
 import io.tributary.client.internal.datasets.DatasetReader;
 import io.tributary.client.internal.terms.DatasetNames;
 import io.tributary.client.process.EngineRules;
+import io.tributary.common.access.SignOnChecks;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.audit.EventCommand;
 import io.tributary.common.config.Checks;
@@ -17,6 +18,7 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.HttpsConfig;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.ReadAs;
+import io.tributary.common.config.SignOnConfig;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.tls.CertificateFiles;
 import io.tributary.common.tls.CertificateRole;
@@ -291,15 +293,24 @@ public record SiteConfig(
    *
    * @param port on loopback; 0, the default, takes a free one
    * @param https the page for other machines; or null
+   * @param signOn single sign-on at the page; or null
    */
-  public record Admin(Integer port, HttpsConfig https) {
+  public record Admin(Integer port, HttpsConfig https, SignOnConfig signOn) {
+    /** Without single sign-on. */
+    public Admin(Integer port, HttpsConfig https) {
+      this(port, https, null);
+    }
+
     /** On loopback only. */
     public Admin(Integer port) {
       this(port, null);
     }
 
     Admin resolvedAgainst(Path directory) {
-      return https == null ? this : new Admin(port, https.resolvedAgainst(directory));
+      return new Admin(
+          port,
+          https == null ? null : https.resolvedAgainst(directory),
+          signOn == null ? null : signOn.resolvedAgainst(directory));
     }
 
     /** Checks it. */
@@ -310,6 +321,9 @@ public record SiteConfig(
             "admin.https.certificate is missing: a site's own certificate cannot serve a page. State one of your organisation, with admin.https.key");
       }
       Checks.range("admin.port", port, 0, 65_535);
+      if (signOn != null) {
+        SignOnChecks.atSite(signOn, port, https);
+      }
     }
   }
 

@@ -2,11 +2,13 @@ package io.tributary.coordinator;
 
 import io.tributary.certs.HostNames;
 import io.tributary.certs.page.PageCertificate;
+import io.tributary.common.access.SignOnChecks;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.audit.EventCommand;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.HttpsConfig;
+import io.tributary.common.config.SignOnConfig;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.page.Https;
 import io.tributary.common.tls.CertificateFiles;
@@ -266,21 +268,33 @@ public record CoordinatorConfig(
    *
    * @param port on loopback; default 7444; 0 takes a free one
    * @param https the page for other machines; or null
+   * @param signOn single sign-on at the page; or null
    */
-  public record Admin(Integer port, HttpsConfig https) {
+  public record Admin(Integer port, HttpsConfig https, SignOnConfig signOn) {
+    /** Without single sign-on. */
+    public Admin(Integer port, HttpsConfig https) {
+      this(port, https, null);
+    }
+
     /** On loopback only. */
     public Admin(Integer port) {
       this(port, null);
     }
 
     Admin resolvedAgainst(Path directory) {
-      return https == null ? this : new Admin(port, https.resolvedAgainst(directory));
+      return new Admin(
+          port,
+          https == null ? null : https.resolvedAgainst(directory),
+          signOn == null ? null : signOn.resolvedAgainst(directory));
     }
 
     /** Fills the default and checks the port. */
     public Admin {
       port = port == null ? 7444 : port;
       Checks.range("admin.port", port, 0, 65_535);
+      if (signOn != null) {
+        SignOnChecks.atCoordinator(signOn, port, https);
+      }
     }
   }
 

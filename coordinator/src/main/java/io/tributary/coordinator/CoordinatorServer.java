@@ -192,7 +192,14 @@ public final class CoordinatorServer implements AutoCloseable {
                   clock));
       api.add(workbench.routes());
       api.addHousekeeping(core.servedJobs(), workbench::releaseModel);
-      admin = part(PageServer.start(home.path(), config.admin().port(), https, api));
+      admin =
+          part(
+              PageServer.start(
+                  home.path(),
+                  config.admin().port(),
+                  https,
+                  Optional.ofNullable(config.admin().signOn()),
+                  api));
       wire =
           part(
               WireServer.start(

@@ -62,6 +62,7 @@ public abstract class PageCommand extends Verb {
       return 0;
     }
     PageServer.requireListening(home);
+    Passes.requireLinks(home);
     String name = person;
     if (name == null) {
       return show(home, () -> PageServer.link(home, Passes.code(home, !viewOnly)));

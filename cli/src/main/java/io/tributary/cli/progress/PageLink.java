@@ -1,5 +1,6 @@
 package io.tributary.cli.progress;
 
+import io.tributary.common.access.Passes;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.page.PageServer;
 import io.tributary.common.store.DurableFiles;
@@ -7,6 +8,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /** Tells people where a live page is. */
 public final class PageLink {
@@ -17,14 +19,19 @@ public final class PageLink {
     return Boolean.getBoolean("tributary.terminal");
   }
 
-  /** Prints the link of the process that runs in a home, or in a log its bare address. */
+  /**
+   * Prints the link of the process that runs in a home. A log gets the bare address, and so does a
+   * page that takes no links.
+   */
   public static void tell(PrintWriter out, Path home, boolean open) {
+    Optional<String> signOn = Passes.onlySignOn(home);
     out.println(
         "Watch it live: "
-            + (onTerminal() ? PageServer.link(home, true) : PageServer.address(home)));
+            + signOn.orElseGet(
+                () -> onTerminal() ? PageServer.link(home, true) : PageServer.address(home)));
     out.flush();
     if (open) {
-      open(out, home, PageServer.link(home, true));
+      open(out, home, signOn.orElseGet(() -> PageServer.link(home, true)));
     }
   }
 

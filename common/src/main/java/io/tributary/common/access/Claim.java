@@ -20,7 +20,8 @@ import javax.crypto.spec.SecretKeySpec;
  * What a link's code or a browser's pass says: {@code KIND.END[-NONCE][.HOLDER].MAC}.
  *
  * @param id the end in milliseconds and base 36, and the nonce
- * @param holder nothing; or who made the link; or, for a person, who, account and stamp
+ * @param holder nothing; or who made the link; or, for a person, who, account and stamp; or what
+ *     {@link GroupRoles#holder} gives
  */
 record Claim(Kind kind, String id, List<String> holder) {
   /** That of {@code view-token}. */
@@ -29,12 +30,14 @@ record Claim(Kind kind, String id, List<String> holder) {
   private static final int MAC_BYTES = 16;
   private static final String ID = "[0-9a-z]{1,10}(?:-[0-9a-f]{1,8})?";
   private static final Pattern FORM =
-      Pattern.compile("(admin|view|person)\\.(" + ID + ")(?:\\.([\\w-]+))?\\.[0-9a-f]{32}");
+      Pattern.compile("(admin|view|person|sso)\\.(" + ID + ")(?:\\.([\\w-]+))?\\.[0-9a-f]{32}");
 
   enum Kind {
     ADMIN,
     VIEW,
-    PERSON
+    PERSON,
+    /** By single sign-on. A release that does not know this kind refuses the pass. */
+    SSO
   }
 
   static Claim until(Instant end, Kind kind, List<String> holder) {

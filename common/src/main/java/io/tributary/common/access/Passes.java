@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -25,12 +26,14 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The secrets of a home's page. A link has a one-time code, which a browser exchanges for a pass.
+ * Single sign-on ends with a pass too.
  *
  * <pre>
  * HOME/admin-token       for commands on this machine; new at each start, which ends all codes
  *     /page-key          signs the passes, so they outlive a restart
  *     /view-token        a pass that only reads and never expires, for monitors
  *     /page-signed-out/  an empty file for each pass that was ended before its time
+ *     /page-links-off    where people sign in, if single sign-on is the only way
  * </pre>
  */
 public final class Passes {
@@ -38,6 +41,7 @@ public final class Passes {
   private static final int KEY_BYTES = 32;
   private static final Duration CODE_LIFE = Duration.ofHours(1);
   private static final Duration PASS_LIFE = Duration.ofDays(7);
+  private static final String LINKS_OFF = "page-links-off";
   private static final Claim TOKEN = new Claim(Claim.Kind.ADMIN, Claim.MONITOR.id(), List.of());
 
   /** What a page's owner says of access. */
@@ -63,11 +67,19 @@ public final class Passes {
   private final Path signedOut;
   private final Accounts accounts;
   private final Rules rules;
+  private final @Nullable GroupRoles groups;
   private final Clock clock;
   private final Set<String> usedCodes = ConcurrentHashMap.newKeySet();
 
   /** Writes the tokens of a home that the caller holds. */
   public Passes(Path home, Rules rules, Clock clock) throws IOException {
+    this(home, rules, null, clock);
+  }
+
+  /** The same for a page with single sign-on, unless {@code groups} is null. */
+  public Passes(Path home, Rules rules, @Nullable GroupRoles groups, Clock clock)
+      throws IOException {
+    this.groups = groups;
     this.signedOut = home.resolve("page-signed-out");
     this.accounts = new Accounts(home);
     this.rules = rules;
@@ -84,6 +96,30 @@ public final class Passes {
     this.key = read(file);
     DurableFiles.writeOwnerOnly(home.resolve("admin-token"), Claim.bytes(token));
     DurableFiles.writeOwnerOnly(home.resolve("view-token"), Claim.bytes(Claim.MONITOR.signed(key)));
+    if (groups == null || groups.takesLinks()) {
+      Files.deleteIfExists(home.resolve(LINKS_OFF));
+    } else {
+      DurableFiles.write(home.resolve(LINKS_OFF), Claim.bytes(groups.url()));
+    }
+  }
+
+  /** Where people sign in to the page of a home, if it takes no links. */
+  public static Optional<String> onlySignOn(Path home) {
+    try {
+      return Optional.of(read(home.resolve(LINKS_OFF)));
+    } catch (IOException e) {
+      return Optional.empty(); // at worst a link is made, which the page then refuses
+    }
+  }
+
+  /** Refuses to make a link for a page that takes none. */
+  public static void requireLinks(Path home) {
+    Optional<String> url = onlySignOn(home);
+    if (url.isPresent()) {
+      throw UserErrorException.refused(
+          "this page takes no links, because admin.sign-on.links is false: sign in at "
+              + url.get());
+    }
   }
 
   /** Returns 256 random bits in hexadecimal. */
@@ -107,6 +143,7 @@ public final class Passes {
   }
 
   private static String code(Path home, Claim.Kind kind, List<String> holder) {
+    requireLinks(home);
     try {
       return Claim.until(Instant.now().plus(CODE_LIFE), kind, holder)
           .signed(read(home.resolve("admin-token")) + read(home.resolve("page-key")));
@@ -126,8 +163,28 @@ public final class Passes {
     if (Claim.verified(secret, key).isPresent()) {
       return secret; // a pass never buys a longer one
     }
+    if (!takesLinks()) {
+      throw linksAreOff(null);
+    }
     Claim claim = isToken(secret) ? TOKEN : spend(secret);
     return Claim.until(clock.instant().plus(PASS_LIFE), claim.kind(), claim.holder()).signed(key);
+  }
+
+  /** The pass for a person whom the provider has vouched for, if a group gives them a role. */
+  public String afterSignOn(ProviderPerson person) throws NotSignedInException {
+    GroupRoles known = Objects.requireNonNull(groups);
+    return Claim.until(clock.instant().plus(known.life()), Claim.Kind.SSO, known.holder(person))
+        .signed(key);
+  }
+
+  private boolean takesLinks() {
+    return groups == null || groups.takesLinks();
+  }
+
+  private static NotSignedInException linksAreOff(@Nullable String who) {
+    return new NotSignedInException(
+        who,
+        "this page takes only single sign-on: links are off, admin-token serves commands on its machine, and view-token reads /metrics");
   }
 
   private Claim spend(String code) throws NotSignedInException {
@@ -137,7 +194,10 @@ public final class Passes {
             .or(
                 () ->
                     Claim.verified(code, token)
-                        .filter(old -> old.holder().isEmpty() && old.kind() != Claim.Kind.PERSON));
+                        .filter(old -> old.holder().isEmpty())
+                        .filter(
+                            old ->
+                                old.kind() == Claim.Kind.ADMIN || old.kind() == Claim.Kind.VIEW));
     usedCodes.removeIf(id -> Claim.isOver(id, clock));
     return claim
         .filter(good -> usedCodes.add(good.id()) && !Claim.isOver(good.id(), clock))
@@ -146,6 +206,14 @@ public final class Passes {
                 new NotSignedInException(
                     claim.map(Claim::who).orElse(null),
                     "This link is used, over an hour old or from before a restart; or the token is wrong."));
+  }
+
+  /** As {@link #visitor}, but {@code view-token} counts also where links are off. */
+  public Visitor readerOfMetrics(String secret, @Nullable String address)
+      throws NotSignedInException {
+    return Claim.verified(secret, key).filter(Claim.MONITOR::equals).isPresent()
+        ? new Visitor(Claim.MONITOR.who(), Role.VIEWER, null, address)
+        : visitor(secret, address);
   }
 
   /**
@@ -164,9 +232,25 @@ public final class Passes {
                             null,
                             "sign in by a link, or send the bearer token in the home's admin-token file; to read, that in view-token"));
     if (Claim.isOver(claim.id(), clock) || !Files.notExists(signedOut.resolve(claim.id()))) {
-      throw new NotSignedInException(claim.who(), "this sign-in has ended: open a new link");
+      throw new NotSignedInException(
+          claim.who(),
+          "this sign-in has ended: "
+              + (claim.kind() == Claim.Kind.SSO || !takesLinks()
+                  ? "sign in again"
+                  : "open a new link"));
+    }
+    if (!takesLinks() && claim.kind() != Claim.Kind.SSO && !isToken(secret)) {
+      throw linksAreOff(claim.who());
     }
     return switch (claim.kind()) {
+      case SSO ->
+          Optional.ofNullable(groups)
+              .flatMap(known -> known.visitor(claim.holder(), address))
+              .orElseThrow(
+                  () ->
+                      new NotSignedInException(
+                          claim.who(),
+                          "the settings of single sign-on have changed: sign in again"));
       case VIEW -> new Visitor(claim.who(), Role.VIEWER, null, address);
       case PERSON -> person(claim, address);
       case ADMIN -> {

@@ -55,7 +55,8 @@ final class PageRequest {
       Passes passes,
       Routes routes,
       LiveSheets sheets,
-      Downloads downloads) {}
+      Downloads downloads,
+      SignOnRequests signOn) {}
 
   /** Who is signed in, and the routes that they may ask. */
   record Me(String who, String role, String site, List<String> may) {}
@@ -111,6 +112,8 @@ final class PageRequest {
         case "/readyz" ->
             send(page.subject().isReady() ? Answer.of(200, "ready") : Answer.of(503, "not ready"));
         case "/v1/pass" -> signIn();
+        case SignOnRequests.WAYS, SignOnRequests.BEGIN, SignOnRequests.FINISH ->
+            page.signOn().answer(exchange, path, address);
         case "/v1/download" -> {
           Downloads.Ticket ticket = page.downloads().redeem(query.replaceFirst("^ticket=", ""));
           route(ticket.session().from(address), "GET", ticket.path());
@@ -168,7 +171,7 @@ final class PageRequest {
   }
 
   private void own(Session session) throws IOException {
-    Visitor visitor = session.visitor();
+    Visitor visitor = path.equals("/metrics") ? session.readerOfMetrics() : session.visitor();
     if (!exchange.method().equals(OWN.get(path))) {
       send(Answer.onlyMethods(OWN.get(path)));
       return;
@@ -254,13 +257,7 @@ final class PageRequest {
   private void refuse(Optional<String> who, int code, String reason) {
     send(
         Refusals.ofOutsider(
-            audit,
-            who.orElse(address == null ? "stranger on this machine" : "stranger"),
-            null,
-            address,
-            request(),
-            code,
-            reason));
+            audit, who.orElse(Refusals.stranger(address)), null, address, request(), code, reason));
   }
 
   private void note(Visitor visitor, String did) {

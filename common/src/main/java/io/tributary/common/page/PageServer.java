@@ -2,11 +2,14 @@ package io.tributary.common.page;
 
 import static io.tributary.common.config.UserErrorException.failed;
 
+import io.tributary.common.access.GroupRoles;
 import io.tributary.common.access.Passes;
 import io.tributary.common.audit.Audit;
+import io.tributary.common.config.SignOnConfig;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.http.Exchange;
 import io.tributary.common.http.HttpListener;
+import io.tributary.common.signon.SingleSignOn;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Json;
 import java.io.IOException;
@@ -125,6 +128,7 @@ public final class PageServer implements AutoCloseable {
   private final HttpListener local;
   private final LiveSheets sheets;
   private HttpListener remote; // null without HTTPS
+  private SingleSignOn signOn; // null unless it is configured
 
   private PageServer(Path home, HttpListener local, Subject subject) {
     this.home = home;
@@ -140,6 +144,13 @@ public final class PageServer implements AutoCloseable {
    */
   public static PageServer start(Path home, int port, Optional<Https> https, Subject subject)
       throws IOException {
+    return start(home, port, https, Optional.empty(), subject);
+  }
+
+  /** The same, perhaps with single sign-on. It does not wait for the provider. */
+  public static PageServer start(
+      Path home, int port, Optional<Https> https, Optional<SignOnConfig> signOn, Subject subject)
+      throws IOException {
     PageServer server;
     try {
       server = new PageServer(home, HttpListener.onLoopback(port), subject);
@@ -150,7 +161,7 @@ public final class PageServer implements AutoCloseable {
           e);
     }
     try {
-      server.serve(subject, https);
+      server.serve(subject, https, signOn);
       return server;
     } catch (IOException | RuntimeException e) {
       server.close();
@@ -158,15 +169,28 @@ public final class PageServer implements AutoCloseable {
     }
   }
 
-  private void serve(Subject subject, Optional<Https> https) throws IOException {
+  private void serve(Subject subject, Optional<Https> https, Optional<SignOnConfig> config)
+      throws IOException {
     Clock clock = Clock.systemUTC(); // that of the commands which make links
+    GroupRoles groups = null;
+    if (config.isPresent()) {
+      // The provider sends browsers back to this address, so no request's Host header may set it.
+      String url =
+          Optional.ofNullable(config.get().url())
+              .or(() -> https.map(served -> served.config().url()))
+              .orElse(onLoopback(port()));
+      groups = new GroupRoles(config.get(), url);
+      signOn = new SingleSignOn(config.get(), url, System.getenv(), clock);
+    }
+    Passes passes = new Passes(home, subject, groups, clock);
     PageRequest.Page page =
         new PageRequest.Page(
             subject,
-            new Passes(home, subject, clock),
+            passes,
             new Routes(List.copyOf(subject.routes()), subject.audit()),
             sheets,
-            new Downloads(subject.audit(), clock));
+            new Downloads(subject.audit(), clock),
+            new SignOnRequests(signOn, passes, subject.audit()));
     Files.deleteIfExists(home.resolve("page-url"));
     if (https.isPresent()) {
       String url = https.get().config().url();
@@ -198,7 +222,11 @@ public final class PageServer implements AutoCloseable {
 
   /** The page of the process that runs in a home; it holds no secret. */
   public static String address(Path home) {
-    return "http://127.0.0.1:" + portOf(home) + "/";
+    return onLoopback(portOf(home));
+  }
+
+  private static String onLoopback(int port) {
+    return "http://127.0.0.1:" + port + "/";
   }
 
   private static int portOf(Path home) {
@@ -266,6 +294,9 @@ public final class PageServer implements AutoCloseable {
       Files.deleteIfExists(home.resolve("page-url"));
     } catch (IOException e) {
       LOG.debug("the page's port stays in {}", home, e);
+    }
+    if (signOn != null) {
+      signOn.close();
     }
     local.close();
     if (remote != null) {

@@ -41,6 +41,11 @@ public final class Refusals {
     return Answer.error(code, UserErrorException.Kind.REFUSED, reason);
   }
 
+  /** How the audit names somebody unknown; the address is null on loopback. */
+  static String stranger(String address) {
+    return address == null ? "stranger on this machine" : "stranger";
+  }
+
   static void note(
       Audit audit,
       String who,

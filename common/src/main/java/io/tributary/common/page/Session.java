@@ -20,6 +20,10 @@ final class Session {
     return passes.visitor(secret, address);
   }
 
+  Visitor readerOfMetrics() throws NotSignedInException {
+    return passes.readerOfMetrics(secret, address);
+  }
+
   /** The same for a later request. */
   Session from(String otherAddress) {
     return new Session(passes, secret, otherAddress);

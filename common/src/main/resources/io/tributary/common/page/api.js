@@ -97,7 +97,12 @@ export async function identify() {
 
 /** @param {string} secret a link's code, or a token */
 export async function signIn(secret) {
-  localStorage.setItem(KEY, await post('v1/pass', secret));
+  keepPass(await post('v1/pass', secret));
+}
+
+/** @param {string} pass */
+export function keepPass(pass) {
+  localStorage.setItem(KEY, pass);
   changeVisitor('');
 }
 

@@ -1,7 +1,8 @@
 // Starts the page: signs the visitor in, follows the address, and keeps its view up to date.
-import {identify, isSignedIn, may, nextPoll, pause, reason, signIn, signOut} from './api.js';
+import {identify, isSignedIn, may, nextPoll, pause, reason, signIn} from './api.js';
 import {$, say} from './dom.js';
 import {listen} from './live.js';
+import {beginSignOn, finishSignOn, leave, offerSignOn} from './sign-on.js';
 import {act, allowed} from './verbs.js';
 import {clearViews, showView} from './views.js';
 
@@ -26,6 +27,8 @@ async function watch() {
   watching.abort();
   watching = new AbortController();
   const {signal} = watching;
+  await finishSignOn().catch(complain);
+  if (signal.aborted) return;
   const wish = new URLSearchParams(location.hash.slice(1));
   const code = wish.get('code');
   if (code !== null) {
@@ -35,8 +38,9 @@ async function watch() {
   const signedIn = isSignedIn();
   $('#enter').hidden = signedIn;
   $('#leave').hidden = !signedIn;
-  if (signedIn) await follow(wish, signal);
-  else showConnection('not signed in', '');
+  if (signedIn) return follow(wish, signal);
+  showConnection('not signed in', '');
+  await offerSignOn().catch(() => {}); // without an answer, the form stays as it is
 }
 
 /**
@@ -96,7 +100,11 @@ $('#enter').addEventListener('submit', event => {
   signIn(token.value).catch(complain);
   token.value = '';
 });
-$('#leave').addEventListener('click', signOut);
+$('#sign-on button').addEventListener('click', () => {
+  say($('#problem'), '');
+  beginSignOn().catch(complain);
+});
+$('#leave').addEventListener('click', leave);
 addEventListener('visitor', event => {
   say($('#problem'), /** @type {CustomEvent<string>} */ (event).detail);
   clearViews();

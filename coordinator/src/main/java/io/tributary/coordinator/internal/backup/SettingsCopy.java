@@ -3,6 +3,7 @@ package io.tributary.coordinator.internal.backup;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.HttpsConfig;
+import io.tributary.common.config.SignOnConfig;
 import io.tributary.common.tls.CertificateFiles;
 import io.tributary.coordinator.CoordinatorConfig;
 import java.io.IOException;
@@ -56,6 +57,17 @@ final class SettingsCopy {
           .withObjectProperty("https")
           .put("certificate", copy(page.certificate(), "keys/page.pem"))
           .put("key", copy(page.key(), "keys/page-key.pem"));
+    }
+    SignOnConfig signOn = config.admin().signOn();
+    if (signOn != null) {
+      ObjectNode keys = stated.withObjectProperty("admin").withObjectProperty("sign-on");
+      if (signOn.ca() != null) {
+        keys.put("ca", copy(signOn.ca(), "keys/sign-on-ca.pem"));
+      }
+      if (signOn.secretFile() != null) {
+        // The secret stays where it is: the provider can issue another.
+        keys.put("secret-file", signOn.secretFile());
+      }
     }
     return ConfigReader.toYaml(stated);
   }

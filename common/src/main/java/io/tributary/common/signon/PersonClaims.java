@@ -1,0 +1,117 @@
+package io.tributary.common.signon;
+
+import io.tributary.common.access.NotSignedInException;
+import io.tributary.common.access.ProviderPerson;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Finds a person's name and groups in a checked ID token, or else in the provider's userinfo. */
+final class PersonClaims {
+  private static final List<String> NAMES = List.of("preferred_username", "email", "name");
+
+  private final Map<String, Object> token;
+  private final Map<String, Object> userInfo;
+  private final String groupsClaim;
+
+  PersonClaims(Map<String, Object> token, String groupsClaim) {
+    this(token, Map.of(), groupsClaim);
+  }
+
+  private PersonClaims(
+      Map<String, Object> token, Map<String, Object> userInfo, String groupsClaim) {
+    this.token = token;
+    this.userInfo = userInfo;
+    this.groupsClaim = groupsClaim;
+  }
+
+  /** The same with the userinfo, which must be about the token's person. */
+  PersonClaims with(Map<String, Object> more) throws NotSignedInException {
+    if (!subject().equals(more.get("sub"))) {
+      throw refusal("the provider's userinfo is about another person than its ID token");
+    }
+    return new PersonClaims(token, more, groupsClaim);
+  }
+
+  boolean hasGroups() {
+    return groups().isPresent();
+  }
+
+  boolean isComplete() {
+    return hasGroups() && !name().isEmpty();
+  }
+
+  ProviderPerson person() throws NotSignedInException {
+    Object stated = groups().orElseThrow(this::withoutGroups);
+    // Some providers state a single group as a text. It is never split: a name may have a comma.
+    List<?> listed = stated instanceof List<?> list ? list : List.of(stated);
+    if (!listed.stream().allMatch(String.class::isInstance)) {
+      throw refusal(
+          "the claim " + groupsClaim + " is no list of texts: check admin.sign-on.groups-claim");
+    }
+    ProviderPerson person =
+        new ProviderPerson(
+            subject(),
+            name(),
+            listed.stream().map(String.class::cast).collect(Collectors.toUnmodifiableSet()));
+    if (subject().isEmpty()
+        || person.escapedSubject().length() > ProviderPerson.MAX_SUBJECT_CHARACTERS) {
+      throw refusal(
+          "the provider's subject is empty or too long, so the audit cannot name this person");
+    }
+    return person;
+  }
+
+  private NotSignedInException withoutGroups() {
+    // Entra ID names a source in place of the groups when a person has too many.
+    boolean overage =
+        (token.get("_claim_names") instanceof Map<?, ?> elsewhere
+                && elsewhere.containsKey(groupsClaim))
+            || Boolean.TRUE.equals(token.get("hasgroups"));
+    return refusal(
+        overage
+            ? "the provider has left this person's groups out, because they are too many: have it send only the groups or roles of this application"
+            : "the provider names no groups of this person in the claim "
+                + groupsClaim
+                + ", so they have no role on this page: ask whoever runs it");
+  }
+
+  private NotSignedInException refusal(String why) {
+    return new NotSignedInException(
+        new ProviderPerson(subject(), name(), Set.of()).withoutRole(), why);
+  }
+
+  private String subject() {
+    return (String) Objects.requireNonNull(token.get("sub"));
+  }
+
+  private String name() {
+    return Stream.of(token, userInfo)
+        .flatMap(claims -> NAMES.stream().map(claims::get))
+        .filter(value -> value instanceof String text && !text.isBlank())
+        .map(String.class::cast)
+        .findFirst()
+        .orElse("");
+  }
+
+  private Optional<Object> groups() {
+    return find(token, groupsClaim).or(() -> find(userInfo, groupsClaim));
+  }
+
+  /** A full stop steps into an object, or belongs to a name such as a URL. */
+  private static Optional<Object> find(Map<?, ?> claims, String path) {
+    Optional<Object> found = Optional.ofNullable(claims.get(path));
+    for (int dot = path.indexOf('.');
+        found.isEmpty() && dot >= 0;
+        dot = path.indexOf('.', dot + 1)) {
+      if (claims.get(path.substring(0, dot)) instanceof Map<?, ?> inner) {
+        found = find(inner, path.substring(dot + 1));
+      }
+    }
+    return found;
+  }
+}
