@@ -109,12 +109,12 @@ public record CoordinatorConfig(
    *
    * @param url what sites dial: {@code https://HOST[:PORT][/PATH]}
    * @param host address to listen on; default 127.0.0.1
-   * @param port default 7445
+   * @param port default 7446
    * @param proxies addresses or CIDR ranges from which the proxy connects. Loopback is the default
    *     if the host is loopback; otherwise they must be stated
    */
   public record Ingress(String url, String host, Integer port, List<String> proxies) {
-    private static final int USUAL_PORT = 7445;
+    private static final int USUAL_PORT = 7446;
 
     /** Fills defaults and checks the values. */
     public Ingress {

@@ -51,7 +51,7 @@ class CoordinatorConfigTest {
     assertThat(read(yaml.formatted("")).withKeptSpools().ingress())
         .isEqualTo(
             new CoordinatorConfig.Ingress(
-                "https://a.org/fed", "127.0.0.1", 7445, List.of("127.0.0.1", "::1")));
+                "https://a.org/fed", "127.0.0.1", 7446, List.of("127.0.0.1", "::1")));
     for (String open : List.of(", host: 0.0.0.0", ", proxies: []")) {
       assertThatThrownBy(() -> read(yaml.formatted(open)))
           .hasMessageContaining("ingress.proxies is missing");

@@ -62,7 +62,7 @@ final class Nginx implements AutoCloseable {
   String server() throws IOException {
     return printed("nginx")
         .replace("listen 443", "listen 127.0.0.1:" + port)
-        .replace(":7445", ":" + coordinatorPort)
+        .replace(":7446", ":" + coordinatorPort)
         .replace("/etc/ssl/fed/chain.pem", CertificateFiles.COORDINATOR)
         .replace("/etc/ssl/fed/key.pem", CertificateFiles.COORDINATOR_KEY);
   }
