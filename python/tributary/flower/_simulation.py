@@ -36,7 +36,7 @@ from ._settings import Config
 if TYPE_CHECKING:
     from ._trainer import Trainer
 
-_OWN_KEYS = ("name", "rounds", "seed", "purpose", "reference")
+_OWN_KEYS = ("name", "rounds", "seed", "study", "purpose", "reference")
 _OWN_OPTIONS = ("out", "quiet", "workers", "threads", "dropout", "on_round")
 _RULES_FOR_ONE_UPDATE = (  # others, such as krum, keep the quorum of any job
     "weighted-mean",

@@ -32,6 +32,7 @@ import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.Statistics;
+import io.tributary.common.job.internal.JobStudy;
 import io.tributary.common.masks.Members;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.Certificates;
@@ -530,7 +531,7 @@ public record UpdateExplanation(
         Stream.of(MetricNames.LOSS, MetricNames.SCORES)
             .filter(name -> !PolicyChecks.lets(policy, name))
             .toList(),
-        Sha256.hex(StatedTimes.unmarked(offered).toJson()),
+        Sha256.hex(JobStudy.without(StatedTimes.unmarked(offered)).toJson()),
         PolicyChecks.modelDigest(offered),
         null,
         null,

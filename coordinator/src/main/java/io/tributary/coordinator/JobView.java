@@ -26,6 +26,7 @@ import java.util.Map;
  * @param waitsForSites true if it has stepped aside until its sites are back, or has ended for lack
  *     of them and can be resumed; else absent
  * @param waiting true if it has begun but cannot advance, for any reason; else absent
+ * @param study the study that it belongs to; absent if it names none
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record JobView(
@@ -43,7 +44,8 @@ public record JobView(
     List<String> sites,
     Map<String, String> missingSites,
     Boolean waitsForSites,
-    Boolean waiting) {
+    Boolean waiting,
+    String study) {
   /** The constructor of release d3dfaffe. */
   public JobView(
       String job,
@@ -75,6 +77,7 @@ public record JobView(
         sites,
         missingSites,
         waitsForSites,
+        null,
         null);
   }
 

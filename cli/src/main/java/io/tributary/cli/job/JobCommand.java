@@ -137,6 +137,7 @@ final class JobCommand extends Noun {
               out.println(key + ": " + OneLine.ofEach(text));
             }
           };
+      line.accept("study", job.study());
       line.accept("purpose", job.purpose());
       line.accept("reference", job.reference());
       line.accept("data set", job.dataset());

@@ -43,15 +43,18 @@ final class JobTexts {
 
   /** All jobs, one a line. */
   static void table(PrintWriter out, List<JobView> jobs) {
-    out.printf(Locale.ROOT, "%-24s %-10s %11s  %-24s %s%n", "job", "state", "rounds", "since", "");
+    boolean hasStudies = jobs.stream().anyMatch(job -> job.study() != null);
+    String row = "%-24s %-10s %11s  %-24s " + (hasStudies ? "%-16s " : "%.0s") + "%s%n";
+    out.printf(Locale.ROOT, row, "job", "state", "rounds", "since", "study", "");
     for (JobView job : jobs) {
       out.printf(
           Locale.ROOT,
-          "%-24s %-10s %11s  %-24s %s%n",
+          row,
           job.job(),
           JobViews.stateName(job),
           job.progress(),
           job.submittedAt(),
+          job.study() == null ? "-" : job.study(),
           job.reason() == null ? "" : job.reason());
     }
   }

@@ -11,6 +11,7 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.JobStudy;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.receipts.CertifiedVerifier;
 import io.tributary.common.receipts.LogEntry;
@@ -75,7 +76,7 @@ public record FinishedJob(JobSpec job, ModelDirectory model, int rounds, Instant
     String digest = log.get(0).jobDigest().hex();
     Stream<byte[]> candidates =
         stated != null
-            ? Stream.of(stated.toJson())
+            ? Stream.of(JobStudy.without(stated).toJson())
             : Stream.of(
                     model.resolve(JOB_FILE),
                     site.homePath().resolve("jobs").resolve(digest + ".json"))

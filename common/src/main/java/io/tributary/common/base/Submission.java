@@ -48,10 +48,11 @@ public record Submission(JobSpec job, List<JobSpec> fallbacks, Set<String> openK
     for (JobSpec other : fallbacks) {
       if ((job.model().base() == null && job.analysis() == null)
           || !other.name().equals(job.name())
+          || !Objects.equals(other.study(), job.study())
           || !other.namedSites().equals(job.namedSites())
           || !Objects.equals(other.privacy(), job.privacy())) {
         throw UserErrorException.usage(
-            "fallbacks are for a job with a base model, and must keep its name, sites and privacy: leave them out");
+            "fallbacks are for a job with a base model, and must keep its name, study, sites and privacy: leave them out");
       }
     }
   }

@@ -65,6 +65,7 @@ import java.util.regex.Pattern;
  * @param sites the only sites that are asked; default: all
  * @param purpose what the job is for, in words for the sites' stewards
  * @param reference what permits it, such as an ethics vote
+ * @param study the study that it belongs to, which decides who may see it at the coordinator
  */
 @ReadAs(TaskJobs.Reading.class)
 public record JobSpec(
@@ -88,7 +89,8 @@ public record JobSpec(
     String dataset,
     List<String> sites,
     String purpose,
-    String reference) {
+    String reference,
+    String study) {
 
   /** More rounds than this is a typing error. */
   public static final int MAX_ROUNDS = 1_000_000;
@@ -122,6 +124,54 @@ public record JobSpec(
     public String toString() {
       return name().toLowerCase(Locale.ROOT);
     }
+  }
+
+  /** A job without a study. */
+  public JobSpec(
+      String name,
+      Long seed,
+      Integer rounds,
+      Objective objective,
+      ModelSpec model,
+      DataRules data,
+      LocalTraining local,
+      RoundRules round,
+      UpdateRules update,
+      AggregationRules aggregation,
+      ServerRules server,
+      Keep keep,
+      Integer stopAfter,
+      PrivacyRules privacy,
+      EvaluationRules evaluate,
+      AlgorithmRules algorithm,
+      AnalysisRules analysis,
+      String dataset,
+      List<String> sites,
+      String purpose,
+      String reference) {
+    this(
+        name,
+        seed,
+        rounds,
+        objective,
+        model,
+        data,
+        local,
+        round,
+        update,
+        aggregation,
+        server,
+        keep,
+        stopAfter,
+        privacy,
+        evaluate,
+        algorithm,
+        analysis,
+        dataset,
+        sites,
+        purpose,
+        reference,
+        null);
   }
 
   /** A job for the default data set of all sites. */
@@ -232,6 +282,7 @@ public record JobSpec(
     }
     seed = seed == null ? 0L : seed;
     StudyKeys.checkDataset(dataset);
+    StudyKeys.checkStudy(study);
     purpose = StudyKeys.text("purpose", purpose);
     reference = StudyKeys.text("reference", reference);
     if (sites != null) {
@@ -482,7 +533,8 @@ public record JobSpec(
         dataset,
         sites,
         purpose,
-        reference);
+        reference,
+        study);
   }
 
   /** The same job with other local training. */
@@ -800,6 +852,7 @@ public record JobSpec(
     private List<String> sites;
     private String purpose;
     private String reference;
+    private String study;
 
     private Builder() {}
 
@@ -908,6 +961,11 @@ public record JobSpec(
       return this;
     }
 
+    public Builder study(String study) {
+      this.study = study;
+      return this;
+    }
+
     /** Makes the record, with the checks of its constructor. */
     public JobSpec build() {
       return new JobSpec(
@@ -931,7 +989,8 @@ public record JobSpec(
           dataset,
           sites,
           purpose,
-          reference);
+          reference,
+          study);
     }
   }
 }

@@ -33,6 +33,14 @@ final class StudyKeys {
     }
   }
 
+  static void checkStudy(@Nullable String name) {
+    if (name != null && SiteName.ifValid(name).isEmpty()) {
+      throw new IllegalArgumentException(
+          "study is \"%s\" but must have 1 to 63 of a-z 0-9 . _ - and start with a letter or digit"
+              .formatted(OneLine.of(name)));
+    }
+  }
+
   /** Returns the text on one line. */
   static @Nullable String text(String key, @Nullable String stated) {
     if (stated == null) {

@@ -156,7 +156,7 @@ public final class TaskJobs {
 
   private static SortedMap<String, JsonNode> sitesPart(JobSpec job) {
     ObjectNode keys =
-        withBothKeys(job).remove(List.of(OBJECTIVE, "keep", "stop-after", "evaluate"));
+        withBothKeys(job).remove(List.of(OBJECTIVE, "keep", "stop-after", "evaluate", "study"));
     keys.withObjectProperty("aggregation").remove(BOUNDS);
     keys.withObjectProperty("round").remove(List.of("stall-millis", "evaluation-quorum"));
     SortedMap<String, JsonNode> sorted = new TreeMap<>();

@@ -9,6 +9,7 @@ import {el, localTime, marked} from './dom.js';
  * @property {number} round
  * @property {number} [rounds]
  * @property {string} kind
+ * @property {string} [study]
  * @property {string} [dataset]
  * @property {string} [purpose]
  * @property {string} [reference]
@@ -56,7 +57,7 @@ const COLUMNS = [
   {name: 'loss', key: row => row.score?.loss, cell: ({score}) => score?.loss === undefined ? [] : [figure(score.loss), note(score.noisy ? 'with noise' : '')]},
   {name: 'task', key: row => row.kind, cell: row => [row.kind, note(row.dataset && 'on ' + row.dataset)]},
   {name: 'sites', key: row => row.sites.length, cell: sites},
-  {name: 'owner', key: row => row.owner, cell: row => [row.owner ?? '']},
+  {name: 'owner', key: row => row.owner, cell: row => [row.owner ?? '', ...(row.study ? [note('study ' + row.study)] : [])]},
   {name: 'submitted', key: row => row.submittedAt, cell: row => [localTime(row.submittedAt)]},
 ];
 
@@ -68,7 +69,7 @@ const COLUMNS = [
 export function matching(rows, search) {
   const words = search.toLowerCase().split(/\s+/);
   return rows.filter(row => {
-    const text = [row.job, row.state, row.kind, row.dataset, row.purpose, row.reference, row.owner, ...row.sites, ...Object.keys(row.missingSites)]
+    const text = [row.job, row.state, row.kind, row.study, row.dataset, row.purpose, row.reference, row.owner, ...row.sites, ...Object.keys(row.missingSites)]
       .join(' ').toLowerCase();
     return words.every(word => text.includes(word));
   });

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.internal.JobStudy;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -21,7 +22,15 @@ class StudyKeysTest {
   @Test
   void keysThatAreNotStatedAreNotInTheDigest() {
     assertThat(new String(job("round: {cohort: 2}").toJson(), StandardCharsets.UTF_8))
-        .doesNotContain("\"dataset\"", "\"sites\"", "\"purpose\"", "\"reference\"");
+        .doesNotContain("\"dataset\"", "\"sites\"", "\"purpose\"", "\"reference\"", "\"study\"");
+  }
+
+  @Test
+  void aStewardReadsTheStudyWithinTheHundredCharactersThatASiteKeeps() {
+    JobSpec job = job("study: 007, round: {cohort: 2}");
+    assertThat(JobStudy.asker(job, "operator ada")).isEqualTo("operator ada for study 007");
+    assertThat(JobStudy.asker(job, "a".repeat(95))).startsWith("study 007: a");
+    assertThat(JobStudy.asker(JobStudy.without(job), "operator ada")).isEqualTo("operator ada");
   }
 
   @Test
@@ -72,6 +81,7 @@ class StudyKeysTest {
       delimiter = '|',
       value = {
         "sites: [], round: {} | sites is empty",
+        "study: Heart, round: {cohort: 1} | but must have 1 to 63 of a-z",
         "sites: [a, a] | names a twice",
         "sites: [North] | sites has",
         "sites: [a, null] | sites",

@@ -2,6 +2,7 @@ package io.tributary.coordinator.ledger;
 
 import com.google.protobuf.ByteString;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.JobStudy;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.wire.Digest;
 import java.time.Instant;
@@ -16,7 +17,7 @@ import java.time.Instant;
  * @param spec what to do
  * @param jobJson the job in the very bytes that were written down when it was submitted, in which
  *     sites get it and of which its log names the digest: another version may spell the same job
- *     otherwise, with a key that this one did not know
+ *     otherwise, with a key that this one did not know. They lack the job's study
  * @param state where it stands
  * @param reason why it is paused or has ended; empty otherwise
  * @param pseudonymKey 32 secret bytes: sites' names in the transparency log are keyed with it
@@ -47,7 +48,7 @@ public record JobRow(
         runId,
         name,
         spec,
-        ByteString.copyFrom(spec.toJson()),
+        ByteString.copyFrom(JobStudy.without(spec).toJson()),
         state,
         reason,
         pseudonymKey,

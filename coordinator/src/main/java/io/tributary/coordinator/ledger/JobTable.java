@@ -30,6 +30,8 @@ final class JobTable {
   private static final String IN_STATES =
       " WHERE state IN (?" + ", ?".repeat(JobState.values().length - 1) + ")";
 
+  private static final ByteString OPENING = ByteString.copyFromUtf8("{");
+
   private final Statements statements;
 
   private final Map<String, Stored> known = new NewestMap<>(MAX_KNOWN);
@@ -111,10 +113,11 @@ final class JobTable {
 
   void replace(Stored job, JobSpec spec) {
     known.remove(job.row().runId());
+    JobRow replaced = job.row().with(spec);
     statements.update(
         "UPDATE runs SET job = ?, checksum = ? WHERE number = ?",
-        spec.toJson(),
-        Statements.checksum(columns(job.row().with(spec))),
+        storedJson(replaced).toByteArray(),
+        Statements.checksum(columns(replaced)),
         job.number());
   }
 
@@ -144,14 +147,15 @@ final class JobTable {
               row.text(),
               ByteString.copyFrom(row.bytes()),
               Instant.parse(row.text()));
-      row.requireChecksum("job " + runId, columns(job));
+      row.requireChecksum("job " + runId, columns(job, json));
+      JobSpec spec = spec(runId, json);
       return new Stored(
           number,
           new JobRow(
               runId,
               name,
-              spec(runId, json),
-              json,
+              spec,
+              spec.study() == null ? json : OPENING.concat(json.substring(opening(spec).size())),
               job.state(),
               job.reason(),
               job.pseudonymKey(),
@@ -163,7 +167,7 @@ final class JobTable {
 
   private JobSpec spec(String runId, ByteString json) {
     Stored remembered = known.get(runId);
-    if (remembered != null && remembered.row().jobJson().equals(json)) {
+    if (remembered != null && storedJson(remembered.row()).equals(json)) {
       return remembered.row().spec();
     }
     try {
@@ -179,11 +183,30 @@ final class JobTable {
     }
   }
 
+  /**
+   * The bytes that sites get, with the study as a first key. A release that knows no studies thus
+   * refuses the job as one of a newer version, instead of losing its study.
+   */
+  private static ByteString storedJson(JobRow job) {
+    return job.spec().study() == null
+        ? job.jobJson()
+        : opening(job.spec()).concat(job.jobJson().substring(OPENING.size()));
+  }
+
+  /** A study's name needs no escapes. */
+  private static ByteString opening(JobSpec job) {
+    return ByteString.copyFromUtf8("{\"study\":\"" + job.study() + "\",");
+  }
+
   private static Object[] columns(JobRow job) {
+    return columns(job, storedJson(job));
+  }
+
+  private static Object[] columns(JobRow job, ByteString storedJson) {
     return new Object[] {
       job.runId(),
       job.name(),
-      job.jobJson().toByteArray(),
+      storedJson.toByteArray(),
       job.state().name(),
       job.reason(),
       job.pseudonymKey().toByteArray(),

@@ -8,6 +8,7 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.JobStudy;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Sha256;
 import java.io.IOException;
@@ -226,7 +227,7 @@ public final class ApprovalFiles {
   public void shownTo(String who, JobSpec job, String digest) {
     audit.require(who, "read-job", "name", job.name(), "job", digest);
     if (job(digest).isEmpty()) {
-      write(digest + ".json", job.toJson());
+      write(digest + ".json", JobStudy.without(job).toJson());
     }
     write(digest + ".read", new byte[0]);
   }

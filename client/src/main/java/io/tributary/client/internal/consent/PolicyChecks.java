@@ -9,6 +9,7 @@ import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Statistics;
 import io.tributary.common.job.TaskJobs;
+import io.tributary.common.job.internal.JobStudy;
 import io.tributary.common.masks.Members;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.Feature;
@@ -75,7 +76,9 @@ public final class PolicyChecks {
         && !allows(
             policy.jobs(),
             job.name(),
-            List.of(Sha256.hex(job.toJson()), Sha256.hex(StatedTimes.unmarked(job).toJson())))) {
+            Stream.of(job, StatedTimes.unmarked(job))
+                .map(each -> Sha256.hex(JobStudy.without(each).toJson()))
+                .toList())) {
       why = "this site's policy.jobs has neither the job's name nor its digest";
     } else if (job.asksStatistics() && !givesStatistics(policy)) {
       why = NO_STATISTICS;

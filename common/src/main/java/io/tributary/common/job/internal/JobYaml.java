@@ -10,6 +10,7 @@ public final class JobYaml {
   private static final List<String> KEYS_OF_ANALYSES =
       List.of(
           "name",
+          "study",
           "purpose",
           "reference",
           "dataset",

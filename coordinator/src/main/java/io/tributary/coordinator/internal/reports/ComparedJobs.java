@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 public final class ComparedJobs {
   private static final int MAX_JOBS = 2 * LargeChart.COLOURS;
   private static final Set<String> ANALYSIS_KEYS =
-      Set.of("analysis", "round", "seed", "privacy", "dataset", "sites");
+      Set.of("analysis", "round", "seed", "privacy", "study", "dataset", "sites");
 
   private final Ledger ledger;
   private final Map<String, Curves> byRun = new NewestMap<>(2 * MAX_JOBS);

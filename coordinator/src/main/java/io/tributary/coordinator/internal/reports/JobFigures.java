@@ -140,6 +140,8 @@ public final class JobFigures {
   /** Who asked whom, and why. */
   Map<String, Cell> study(JobView view) {
     return facts(
+        "study",
+        job.study(),
         "purpose",
         job.purpose(),
         "reference",

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.job.internal.JobStudy;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Caller;
@@ -137,7 +138,7 @@ final class ActiveJobs {
               audit,
               this::lookAgain);
       this.lost = new LostSites(row, answers, membership, ports.timer(), audit, this::lookAgain);
-      this.submitter = ledger.submitter(row.runId()).orElse("");
+      this.submitter = JobStudy.asker(row.spec(), ledger.submitter(row.runId()).orElse(""));
     }
 
     /**

@@ -130,7 +130,8 @@ final class JobStatuses {
         view.sites(),
         missing.isEmpty() ? null : missing,
         job.siteWait().cause().isPresent() ? true : null,
-        waits ? true : null);
+        waits ? true : null,
+        view.study());
   }
 
   /** A job sees a site that has not agreed as away; people are told whether it is connected. */

@@ -6,6 +6,7 @@ import io.tributary.common.base.StatedTimes;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.JobStudy;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.tls.SiteName;
@@ -257,7 +258,7 @@ public final class Sites {
                 CheckRequest.newBuilder()
                     .setId(id)
                     .setTentative(tentative)
-                    .setJobJson(ByteString.copyFrom(job.toJson())))
+                    .setJobJson(ByteString.copyFrom(JobStudy.without(job).toJson())))
             .build();
     for (SiteName site : List.copyOf(check.awaited())) {
       SiteVersion version = jobs.version(site);

@@ -6,6 +6,7 @@ import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.ModelSpec;
 import io.tributary.common.job.TaskJobs;
+import io.tributary.common.job.internal.JobStudy;
 import io.tributary.common.masks.SummedValues;
 import io.tributary.common.model.ChatFormat;
 import io.tributary.common.model.HeadRules;
@@ -151,7 +152,7 @@ public record SiteVersion(List<String> capabilities) {
       return ByteString.copyFrom(TaskJobs.forOldSite(job.spec()));
     }
     return saysTask && !isFirstRelease() && !capabilities.isEmpty()
-        ? ByteString.copyFrom(job.spec().toJson())
+        ? ByteString.copyFrom(JobStudy.without(job.spec()).toJson())
         : job.jobJson();
   }
 }

@@ -89,16 +89,15 @@ public final class JobViews {
 
   /** The job of that name, or of that run's id, as logs print it; fails when there is none. */
   public JobRow named(String name) {
-    return ledger
-        .jobNamed(name)
-        .or(() -> ledger.job(name))
-        .orElseThrow(
-            () ->
-                new UserErrorException(
-                    UserErrorException.Kind.FAILED,
-                    "there is no job "
-                        + (TaskId.isRunId(name) ? name : "of such a name")
-                        + " here: `tributary job list` shows all"));
+    return ledger.jobNamed(name).or(() -> ledger.job(name)).orElseThrow(() -> unknown(name));
+  }
+
+  /** The answer to whoever names a job that is not there. */
+  public static UserErrorException unknown(String name) {
+    return UserErrorException.failed(
+        "there is no job "
+            + (TaskId.isRunId(name) ? name : "of such a name")
+            + " here: `tributary job list` shows all");
   }
 
   public JobView of(JobRow row) {
@@ -118,7 +117,9 @@ public final class JobViews {
         ledger.submitter(row.runId()).orElse(null),
         sites.taking(),
         sites.missing().isEmpty() ? null : sites.missing(),
-        row.isStranded() ? true : null);
+        row.isStranded() ? true : null,
+        null,
+        row.spec().study());
   }
 
   /** Adds the notes and contributors to a job's view and status. */
@@ -392,12 +393,11 @@ public final class JobViews {
 
   /** The newest job; fails when there is none. */
   public JobRow newest() {
-    return ledger.jobs(JobState.ALL, 1).stream()
-        .findFirst()
-        .orElseThrow(
-            () ->
-                new UserErrorException(
-                    UserErrorException.Kind.FAILED,
-                    "no job was submitted yet: `tributary job submit` does that"));
+    return ledger.jobs(JobState.ALL, 1).stream().findFirst().orElseThrow(JobViews::noneYet);
+  }
+
+  /** The answer to whoever asks for the newest job while there is none. */
+  public static UserErrorException noneYet() {
+    return UserErrorException.failed("no job was submitted yet: `tributary job submit` does that");
   }
 }

@@ -2,6 +2,7 @@ package io.tributary.coordinator.internal.sites;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.tributary.common.base.NewDefault;
 import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.ConfigReader;
@@ -13,7 +14,10 @@ import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.wire.Caller;
+import io.tributary.coordinator.ledger.JobRow;
+import io.tributary.coordinator.ledger.JobState;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -27,6 +31,35 @@ class SiteVersionTest {
         .orElseThrow()
         .without(NewDefault.Release.D3DFAFFE.unknownToSites())
         .resolved(TransformerConfig.preset("gpt-tiny").edit().base(base).build(), null, () -> 2);
+  }
+
+  @Test
+  void aStudyChangesNothingThatASiteOfAnyReleaseGets() {
+    String yaml =
+        "{name: a, rounds: 1, model: {preset: gpt-tiny}, round: {cohort: 1}, local: {learning-rate: 0.01, batch-size: 1, steps: 1}%s}";
+    Function<String, JobRow> row =
+        keys ->
+            new JobRow(
+                "a.0",
+                "a",
+                JobSpec.fromYaml(yaml.formatted(keys)),
+                JobState.QUEUED,
+                "",
+                ByteString.EMPTY,
+                Instant.EPOCH);
+    JobRow plain = row.apply("");
+    JobRow ofStudy = row.apply(", study: heart");
+    assertThat(ofStudy.jobDigest()).isEqualTo(plain.jobDigest());
+    for (List<String> capabilities :
+        List.of(
+            List.of(Caller.ONLY_TASK_JOBS),
+            List.<String>of(),
+            List.of(Caller.BASE_MODELS),
+            Caller.CAPABILITIES)) {
+      SiteVersion site = new SiteVersion(capabilities);
+      assertThat(site.objection(ofStudy.spec())).isEmpty();
+      assertThat(site.spelling(ofStudy)).isEqualTo(site.spelling(plain));
+    }
   }
 
   @Test

@@ -1,0 +1,38 @@
+package io.tributary.common.job.internal;
+
+import io.tributary.common.config.Kinds;
+import io.tributary.common.job.JobSpec;
+
+/**
+ * Separates a job from its study. Only the coordinator acts on the study, and older sites refuse a
+ * key that they do not know. So sites get the job without it, and it is no part of the job's
+ * digest.
+ */
+public final class JobStudy {
+  /** A site cuts off the rest of that text. */
+  private static final int SHOWN_CHARACTERS = 100;
+
+  private JobStudy() {}
+
+  /** Returns the job as its sites know it. */
+  public static JobSpec without(JobSpec job) {
+    return job.study() == null ? job : Kinds.with(job, "study", null);
+  }
+
+  /**
+   * Returns who asks for a job, with its study. Stewards read this text, also at older sites.
+   *
+   * @param submitter empty if that is not known
+   */
+  public static String asker(JobSpec job, String submitter) {
+    if (job.study() == null) {
+      return submitter;
+    }
+    String study = "study " + job.study();
+    String both = submitter + " for " + study;
+    if (submitter.isEmpty()) {
+      return study;
+    }
+    return both.length() <= SHOWN_CHARACTERS ? both : study + ": " + submitter;
+  }
+}
