@@ -26,6 +26,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Function;
 
 /**
@@ -45,6 +46,9 @@ import java.util.function.Function;
  * at all. Keys are unencrypted PKCS#8, created with mode 0600; directories made here have 0700.
  */
 public final class CertificateAuthority {
+  /** More would make a certificate too long for a handshake. */
+  private static final int MAX_STUDIES = 64;
+
   private final Path directory;
   private final Clock clock;
   private final CertificateIssuer issuer;
@@ -219,12 +223,34 @@ public final class CertificateAuthority {
    * @param kind {@code operator}, {@code auditor} or {@code steward/SITE}
    */
   public List<Path> issuePerson(String kind, SiteName name, Path outDirectory, boolean force) {
+    return issuePersonWith(kind, name, Set.of(), outDirectory, force);
+  }
+
+  /** The same for a person who may touch only the jobs of some studies, at least one. */
+  public List<Path> issuePerson(
+      String kind, SiteName name, Set<String> studies, Path outDirectory, boolean force) {
+    if (studies.isEmpty() || studies.size() > MAX_STUDIES) {
+      throw UserErrorException.usage(
+          "%d studies are named, but a limit has 1 to %d".formatted(studies.size(), MAX_STUDIES));
+    }
+    for (String study : studies) {
+      if (SiteName.ifValid(study).isEmpty()) {
+        throw UserErrorException.usage(
+            "the study \"%s\" is not valid: use 1 to 63 of a-z 0-9 . _ - and begin with a letter or a digit"
+                .formatted(OneLine.of(study)));
+      }
+    }
+    return issuePersonWith(kind, name, studies, outDirectory, force);
+  }
+
+  private List<Path> issuePersonWith(
+      String kind, SiteName name, Set<String> studies, Path outDirectory, boolean force) {
     return issue(
         outDirectory,
         CertificateFiles.PERSON_KEY,
         CertificateFiles.PERSON,
         force,
-        key -> register.signPerson(kind, name, key, validity.leaf()));
+        key -> register.signPerson(kind, name, studies, key, validity.leaf()));
   }
 
   private List<Path> issue(

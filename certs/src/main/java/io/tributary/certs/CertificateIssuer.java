@@ -25,6 +25,8 @@ import java.time.temporal.ChronoUnit;
 import java.util.Date;
 import java.util.HexFormat;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import org.bouncycastle.asn1.ASN1ObjectIdentifier;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x500.X500NameBuilder;
@@ -205,13 +207,25 @@ final class CertificateIssuer {
   }
 
   X509Certificate site(Issued issuer, SiteName site, PublicKey key, Duration life) {
-    return client(issuer, "site", site, key, life);
+    return client(issuer, "site", site, Set.of(), key, life);
   }
 
-  /** That of a site or a person; the kind is what its URI has before the name. */
-  X509Certificate client(Issued issuer, String kind, SiteName site, PublicKey key, Duration life) {
+  /**
+   * That of a site or a person; the kind is what its URI has before the name.
+   *
+   * @param studies to which a person is limited; none for no limit
+   */
+  X509Certificate client(
+      Issued issuer,
+      String kind,
+      SiteName site,
+      Set<String> studies,
+      PublicKey key,
+      Duration life) {
+    String limit = studies.isEmpty() ? "" : "?studies=" + String.join(",", new TreeSet<>(studies));
     GeneralName uri =
-        new GeneralName(GeneralName.uniformResourceIdentifier, "tributary://" + kind + "/" + site);
+        new GeneralName(
+            GeneralName.uniformResourceIdentifier, "tributary://" + kind + "/" + site + limit);
     return checked(
         () ->
             endEntity(

@@ -280,9 +280,13 @@ public final class SiteRegister {
   /**
    * Signs a person's key; the kind is {@code operator}, {@code auditor} or {@code steward/SITE}.
    */
-  List<X509Certificate> signPerson(String kind, SiteName name, PublicKey key, Duration life) {
+  List<X509Certificate> signPerson(
+      String kind, SiteName name, Set<String> studies, PublicKey key, Duration life) {
     return files.writing(
-        () -> chain(record(name, signer.maker().client(signer.issuer(), kind, name, key, life))));
+        () ->
+            chain(
+                record(
+                    name, signer.maker().client(signer.issuer(), kind, name, studies, key, life))));
   }
 
   /** A name is a site's or a person's for good: a new key revokes the one before. */

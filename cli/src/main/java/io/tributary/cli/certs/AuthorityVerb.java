@@ -88,7 +88,9 @@ abstract class AuthorityVerb extends Verb {
     done(
         "issued",
         file.endsWith(CertificateFiles.SITE) ? "site" : "to",
-        PeerIdentity.Person.of(made).map(Object::toString).orElse(Certificates.owner(made)),
+        PeerIdentity.Person.of(made)
+            .map(PeerIdentity.Person::withLimit)
+            .orElse(Certificates.owner(made)),
         "key",
         Certificates.fingerprint(made.getPublicKey()),
         "until",

@@ -2,13 +2,17 @@ package io.tributary.cli.certs;
 
 import io.tributary.certs.CertificateAuthority;
 import io.tributary.certs.HostNames;
+import io.tributary.certs.SiteRegister;
 import io.tributary.cli.Usage;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.tls.PeerIdentity;
 import io.tributary.common.tls.SiteName;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Stream;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -28,6 +32,7 @@ import picocli.CommandLine.Option;
       "Examples:",
       "  tributary certs issue --dir pki --site mercy",
       "  tributary certs issue --dir pki --operator ada",
+      "  tributary certs issue --dir pki --operator bo --study heart --study lung",
       "  tributary certs issue --dir pki --coordinator --host fed.example.org"
     })
 final class CertsIssueCommand extends AuthorityVerb {
@@ -40,6 +45,12 @@ final class CertsIssueCommand extends AuthorityVerb {
           "With --coordinator: one more name or address by which sites reach it; may be"
               + " repeated. The names so far stay.")
   private List<String> hosts;
+
+  @Option(
+      names = "--study",
+      paramLabel = "NAME",
+      description = "Limit a person to the jobs of this study; may be repeated. Default: all jobs.")
+  private Set<String> studies;
 
   @Option(
       names = "--out",
@@ -103,6 +114,9 @@ final class CertsIssueCommand extends AuthorityVerb {
       throw new UserErrorException(
           UserErrorException.Kind.USAGE, "--only goes with --host: name what sites will dial");
     }
+    Usage.require(
+        studies == null || (owner.site == null && !owner.coordinator),
+        "--study limits a person: use it with --operator, --auditor or --steward");
     CertificateAuthority authority = authority(days, rootKey);
     if (owner.coordinator) {
       if (out != null) {
@@ -130,14 +144,25 @@ final class CertsIssueCommand extends AuthorityVerb {
               && Stream.of(parts).allMatch(part -> SiteName.ifValid(part).isPresent()),
           "name a person with a-z 0-9 . _ -, such as ada; name a steward with the site,"
               + " such as ada@north");
+      String kind =
+          owner.steward != null
+              ? "steward/" + parts[1]
+              : owner.operator != null ? "operator" : "auditor";
+      SiteName person = new SiteName(parts[0]);
+      Path files = out == null ? directory.resolve("people").resolve(parts[0]) : out;
+      boolean wasLimited = isLimited(person);
       report(
-          authority.issuePerson(
-              owner.steward != null
-                  ? "steward/" + parts[1]
-                  : owner.operator != null ? "operator" : "auditor",
-              new SiteName(parts[0]),
-              out == null ? directory.resolve("people").resolve(parts[0]) : out,
-              force));
+          studies == null
+              ? authority.issuePerson(kind, person, files, force)
+              : authority.issuePerson(kind, person, studies, files, force));
+      if (studies != null) {
+        err().printf("%s is limited to the studies %s.%n", person, String.join(", ", studies));
+      } else if (wasLimited) {
+        err()
+            .printf(
+                "warning: %s was limited to studies, and now has all jobs. To keep a limit, issue the certificate again with --study.%n",
+                person);
+      }
       err()
           .println(
               "Hand this directory over as you would a password. That person saves it as"
@@ -148,6 +173,15 @@ final class CertsIssueCommand extends AuthorityVerb {
     warnOfSecondKey(name, null);
     report(out == null ? authority.issueSite(name, force) : authority.issueSite(name, out, force));
     return 0;
+  }
+
+  private boolean isLimited(SiteName person) {
+    SiteRegister register = new SiteRegister(directory, Clock.systemUTC());
+    return register.exists()
+        && register.list().stream()
+            .filter(entry -> entry.site().equals(person) && entry.certificate() != null)
+            .flatMap(entry -> PeerIdentity.Person.of(entry.certificate()).stream())
+            .anyMatch(known -> known.studies().isPresent());
   }
 
   private void renewCoordinator(CertificateAuthority authority) {

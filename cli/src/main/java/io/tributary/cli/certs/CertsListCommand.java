@@ -61,7 +61,7 @@ public final class CertsListCommand extends AuthorityVerb {
       rows.add(
           new Row(
               own.flatMap(PeerIdentity.Person::of)
-                  .map(Object::toString)
+                  .map(PeerIdentity.Person::withLimit)
                   .orElse(site.site().value()),
               site.state(),
               Objects.toString(site.until(), "-"),
@@ -79,7 +79,8 @@ public final class CertsListCommand extends AuthorityVerb {
     return output.print(
         rows,
         out -> {
-          String line = "%-26s %-8s %-21s %s%n";
+          int width = rows.stream().mapToInt(row -> row.name().length()).reduce(26, Math::max);
+          String line = "%-" + width + "s %-8s %-21s %s%n";
           out.printf(line, "name", "state", "until", "SHA-256 (of a site: of its key)");
           rows.forEach(
               row -> out.printf(line, row.name(), row.state(), row.until(), row.fingerprint()));

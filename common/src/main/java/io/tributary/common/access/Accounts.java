@@ -1,6 +1,8 @@
 package io.tributary.common.access;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
@@ -78,11 +80,15 @@ public final class Accounts {
   /** A file that cannot be read admits nobody. */
   Optional<Account> find(String name) {
     try {
+      JsonNode account = Json.MAPPER.readTree(BoundedFile.read(file(name), MAX_BYTES));
+      if (account.path("visitor") instanceof ObjectNode visitor) {
+        visitor.putIfAbsent("studies", visitor.nullNode()); // only a limit is written
+      }
       return Optional.ofNullable(
           Json.MAPPER
               .readerFor(Account.class)
               .with(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
-              .readValue(BoundedFile.read(file(name), MAX_BYTES)));
+              .readValue(account));
     } catch (IOException e) {
       return Optional.empty();
     }

@@ -282,7 +282,12 @@ public final class Passes {
     if (objection.isPresent()) {
       throw new NotSignedInException(claim.who(), objection.get());
     }
-    return new Visitor(claim.who(), account.visitor().role(), account.visitor().site(), address);
+    return new Visitor(
+        claim.who(),
+        account.visitor().role(),
+        account.visitor().site(),
+        address,
+        account.visitor().studies());
   }
 
   /**

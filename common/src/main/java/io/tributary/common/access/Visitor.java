@@ -1,7 +1,10 @@
 package io.tributary.common.access;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.tls.PeerIdentity;
+import java.util.Collections;
 import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,7 +20,12 @@ public record Visitor(
     Role role,
     @Nullable String site,
     @Nullable String address,
-    @Nullable Set<String> studies) {
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Set<String> studies) {
+  /** Sorts the studies. */
+  public Visitor {
+    studies = studies == null ? null : Collections.unmodifiableSet(new TreeSet<>(studies));
+  }
+
   /** Somebody who is not limited to studies. */
   public Visitor(String who, Role role, @Nullable String site, @Nullable String address) {
     this(who, role, site, address, null);
@@ -25,6 +33,21 @@ public record Visitor(
 
   /** The holder of a certificate. */
   public static Visitor of(PeerIdentity.Person person, @Nullable String address) {
-    return new Visitor(person.toString(), Role.named(person.role()), person.site(), address);
+    return new Visitor(
+        person.toString(),
+        Role.named(person.role()),
+        person.site(),
+        address,
+        person.studies().orElse(null));
+  }
+
+  /** Whether the jobs of a study are open to them. A job without one is outside every limit. */
+  public boolean sees(@Nullable String study) {
+    return studies == null || (study != null && studies.contains(study));
+  }
+
+  /** Says what their limit is, for a message to somebody who has one. */
+  public String limitInWords() {
+    return who + " is limited to the studies " + studies;
   }
 }

@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -37,8 +38,8 @@ final class LiveSheets {
   /** A page without a stream asks again within this time. */
   private static final long POLL_MILLIS = 1_500;
 
-  /** What a viewer sees; the site is null for those who may see all. */
-  private record View(String job, String site) {}
+  /** What a viewer sees; site and studies are null for those who may see all. */
+  private record View(String job, String site, Set<String> studies) {}
 
   /** A sheet, and each of its sections as a string of JSON. */
   private record Drawn(long tick, List<Sheet.Section> sections, List<byte[]> json) {}
@@ -74,7 +75,7 @@ final class LiveSheets {
     notePoll();
     long tick = closing.getCount() == 0 ? Long.MAX_VALUE : Math.floorDiv(nowMillis(), TICK_MILLIS);
     String json =
-        sections(new View(job, visitor.site()), tick).stream()
+        sections(visitor, job, tick).stream()
             .map(section -> new String(section, StandardCharsets.UTF_8))
             .collect(Collectors.joining(",", "[", "]"));
     return new Answer(200, "application/json", json, null);
@@ -93,7 +94,8 @@ final class LiveSheets {
       while (true) {
         List<byte[]> sections =
             sections(
-                new View(job, session.visitor().site()),
+                session.visitor(),
+                job,
                 last ? Long.MAX_VALUE : Math.floorDiv(nowMillis(), TICK_MILLIS));
         out.write(event(sections, sent));
         sent = sections;
@@ -126,18 +128,16 @@ final class LiveSheets {
   }
 
   /** None when the subject does not say. */
-  private synchronized List<byte[]> sections(View view, long tick) throws IOException {
+  private synchronized List<byte[]> sections(Visitor visitor, String job, long tick)
+      throws IOException {
+    View view = new View(job, visitor.site(), visitor.studies());
     Drawn before = drawn.getOrDefault(view, new Drawn(Long.MIN_VALUE, List.of(), List.of()));
     if (before.tick() >= tick) {
       return before.json();
     }
     List<Sheet.Section> sections = List.of();
     try {
-      sections =
-          (view.site() == null
-                  ? subject.sheet(view.job())
-                  : subject.stewardsSheet(view.site(), view.job()))
-              .sections();
+      sections = sheet(visitor, job).sections();
     } catch (RuntimeException e) {
       LOG.debug("the page is not drawn now", e);
     }
@@ -152,6 +152,15 @@ final class LiveSheets {
     }
     drawn.put(view, new Drawn(tick, sections, json));
     return json;
+  }
+
+  private Sheet sheet(Visitor visitor, String job) {
+    if (visitor.studies() != null) {
+      return subject instanceof StudySubject studies
+          ? studies.sheetFor(visitor, job)
+          : new Sheet(List.of());
+    }
+    return visitor.site() == null ? subject.sheet(job) : subject.stewardsSheet(visitor.site(), job);
   }
 
   private static long nowMillis() {

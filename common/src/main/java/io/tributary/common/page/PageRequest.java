@@ -1,5 +1,6 @@
 package io.tributary.common.page;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.access.NotSignedInException;
 import io.tributary.common.access.Passes;
 import io.tributary.common.access.Visitor;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.regex.Pattern;
@@ -49,6 +51,17 @@ final class PageRequest {
           "/v1/sign-out",
           "POST");
 
+  /** Those of them that heed a visitor's studies, or tell nothing of jobs. */
+  private static final Set<String> OPEN_TO_LIMITED =
+      Set.of(
+          "/v1/me",
+          "/v1/events",
+          "/v1/sheet",
+          "/v1/viewers",
+          "/metrics",
+          "/v1/tickets",
+          "/v1/sign-out");
+
   /** What all requests of one page share. */
   record Page(
       PageServer.Subject subject,
@@ -59,7 +72,12 @@ final class PageRequest {
       SignOnRequests signOn) {}
 
   /** Who is signed in, and the routes that they may ask. */
-  record Me(String who, String role, String site, List<String> may) {}
+  record Me(
+      String who,
+      String role,
+      String site,
+      List<String> may,
+      @JsonInclude(JsonInclude.Include.NON_NULL) Set<String> studies) {}
 
   private final Page page;
   private final Audit audit;
@@ -176,6 +194,10 @@ final class PageRequest {
       send(Answer.onlyMethods(OWN.get(path)));
       return;
     }
+    if (visitor.studies() != null && !OPEN_TO_LIMITED.contains(path)) {
+      send(Refusals.of(audit, visitor, request(), 403, request() + " has no rule for studies"));
+      return;
+    }
     switch (path) {
       case "/v1/me" ->
           send(
@@ -185,7 +207,8 @@ final class PageRequest {
                       visitor.who(),
                       visitor.role().toString(),
                       visitor.site(),
-                      page.routes().allowed(visitor.role()))));
+                      page.routes().allowed(visitor),
+                      visitor.studies())));
       case "/v1/viewers" -> send(Answer.of(200, page.sheets().viewers()));
       case "/metrics" -> send(metrics(visitor));
       case "/v1/tickets" -> send(ticket(session, exchange.shortText()));
@@ -216,7 +239,12 @@ final class PageRequest {
           audit, visitor, request(), 403, "the role steward may not GET /metrics: ask an operator");
     }
     Metrics metrics = new Metrics();
-    page.subject().measure(metrics, query.equals("sites=true"));
+    boolean siteNames = query.equals("sites=true");
+    if (visitor.studies() == null) {
+      page.subject().measure(metrics, siteNames);
+    } else if (page.subject() instanceof StudySubject studies) {
+      studies.measureFor(visitor, metrics, siteNames);
+    }
     return new Answer(200, "text/plain; version=0.0.4; charset=utf-8", metrics.scrape(), null);
   }
 

@@ -18,6 +18,7 @@ import java.util.stream.IntStream;
  * @param path where the segment NAME stands for any one segment, and N for a number
  * @param quotesReasons whether the audit may have the text of an error
  * @param maxBodyBytes of a request from the page
+ * @param limited what it does for a visitor who is limited to studies
  */
 public record Route(
     String method,
@@ -26,7 +27,8 @@ public record Route(
     Trace trace,
     boolean quotesReasons,
     Handler<? extends Reply> handler,
-    int maxBodyBytes) {
+    int maxBodyBytes,
+    Limited limited) {
   public Route(
       String method,
       String path,
@@ -34,7 +36,23 @@ public record Route(
       Trace trace,
       boolean quotesReasons,
       Handler<? extends Reply> handler) {
-    this(method, path, roles, trace, quotesReasons, handler, Exchange.MAX_BODY_BYTES);
+    this(
+        method,
+        path,
+        roles,
+        trace,
+        quotesReasons,
+        handler,
+        Exchange.MAX_BODY_BYTES,
+        Limited.UNDECLARED);
+  }
+
+  /** Whether a route serves visitors who are limited to studies. */
+  public enum Limited {
+    /** Nobody has decided, so it refuses them. */
+    UNDECLARED,
+    CLOSED,
+    OPEN
   }
 
   /** What the audit says of a request that is allowed. */
@@ -85,12 +103,30 @@ public record Route(
 
   /** The same for a route whose errors may quote data. */
   public Route withPrivateReasons() {
-    return new Route(method, path, roles, trace, false, handler, maxBodyBytes);
+    return new Route(method, path, roles, trace, false, handler, maxBodyBytes, limited);
   }
 
   /** The same with room for an upload. */
   public Route withBodyOf(int maxBytes) {
-    return new Route(method, path, roles, trace, quotesReasons, handler, maxBytes);
+    return new Route(method, path, roles, trace, quotesReasons, handler, maxBytes, limited);
+  }
+
+  /** The same for a route that touches every study. */
+  public Route closedToLimited() {
+    return new Route(
+        method, path, roles, trace, quotesReasons, handler, maxBodyBytes, Limited.CLOSED);
+  }
+
+  /** The same for visitors with a limit too. The guard gets their calls first, and may throw. */
+  public Route openToLimited(Handler<Call> guard) {
+    Handler<Reply> guarded =
+        call -> handler.answer(call.visitor().studies() == null ? call : guard.answer(call));
+    return new Route(
+        method, path, roles, trace, quotesReasons, guarded, maxBodyBytes, Limited.OPEN);
+  }
+
+  boolean admitsLimitOf(Visitor visitor) {
+    return visitor.studies() == null || limited == Limited.OPEN;
   }
 
   boolean matches(List<String> asked) {

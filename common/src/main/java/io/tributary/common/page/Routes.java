@@ -14,8 +14,8 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * Finds a request's route, checks the role and writes the audit. No handler is reached in another
- * way.
+ * Finds a request's route, checks the role and the limit, and writes the audit. No handler is
+ * reached in another way.
  */
 public record Routes(List<Route> all, Audit audit) {
   /** A request's body; it is read only for a visitor who may send it. */
@@ -27,6 +27,12 @@ public record Routes(List<Route> all, Audit audit) {
   /** Method and path of all that a role may ask. */
   List<String> allowed(Role role) {
     return all.stream().filter(route -> route.roles().contains(role)).map(Route::toString).toList();
+  }
+
+  /** The same for a visitor, whose limit may close some. */
+  List<String> allowed(Visitor visitor) {
+    return new Routes(all.stream().filter(route -> route.admitsLimitOf(visitor)).toList(), audit)
+        .allowed(visitor.role());
   }
 
   boolean isDownload(String path) {
@@ -65,6 +71,20 @@ public record Routes(List<Route> all, Audit audit) {
                   visitor.role(),
                   route.get(),
                   route.get().roles().contains(Role.OPERATOR) ? "an operator" : "a steward"));
+    }
+    if (!route.get().admitsLimitOf(visitor)) {
+      return Refusals.of(
+          audit,
+          visitor,
+          method + " " + path,
+          403,
+          "%s, and %s %s: ask somebody without a limit"
+              .formatted(
+                  visitor.limitInWords(),
+                  route.get(),
+                  route.get().limited() == Route.Limited.CLOSED
+                      ? "touches all studies"
+                      : "has no rule for studies"));
     }
     List<String> segments = Route.segments(path);
     return audited(

@@ -14,6 +14,8 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLPeerUnverifiedException;
@@ -45,7 +47,8 @@ public sealed interface PeerIdentity {
 
   /**
    * A person, named {@code tributary://operator/NAME}, {@code tributary://auditor/NAME} or {@code
-   * tributary://steward/SITE/NAME}.
+   * tributary://steward/SITE/NAME}. A limit follows as {@code ?studies=heart,lung}. A release that
+   * knows no limits finds no valid name there, so it refuses the certificate.
    *
    * @param name from the same stock as those of sites
    * @param site of a steward; else null
@@ -53,7 +56,8 @@ public sealed interface PeerIdentity {
   record Person(String role, SiteName name, String site, X509Certificate certificate)
       implements PeerIdentity {
     private static final Pattern URI =
-        Pattern.compile("tributary://(?:(operator|auditor)|steward/([a-z0-9._-]+))/(.+)");
+        Pattern.compile(
+            "tributary://(?:(operator|auditor)|steward/([a-z0-9._-]+))/([^?]+)(?:\\?studies=([a-z0-9._,-]+))?");
 
     /** Reads the name alone; role, dates and issuer are the caller's. */
     public static Optional<Person> of(X509Certificate certificate) {
@@ -70,6 +74,19 @@ public sealed interface PeerIdentity {
                                   name,
                                   parts.group(2),
                                   certificate)));
+    }
+
+    /** The only studies whose jobs they may touch, sorted; empty if they have no such limit. */
+    public Optional<Set<String>> studies() {
+      Matcher parts = onlyUri(certificate).map(URI::matcher).filter(Matcher::matches).orElseThrow();
+      return Optional.ofNullable(parts.group(4))
+          .map(names -> new TreeSet<>(List.of(names.split(",", -1))));
+    }
+
+    /** Their role and name, and their limit if they have one. */
+    public String withLimit() {
+      return this
+          + studies().map(names -> " (studies: " + String.join(", ", names) + ")").orElse("");
     }
 
     @Override

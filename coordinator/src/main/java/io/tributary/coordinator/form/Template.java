@@ -8,10 +8,14 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** The form for one kind of job. All stand in templates.yaml. */
 public record Template(String id, String title, String about, List<Field> fields) {
   private static final String FILE = "templates.yaml";
+  private static final String STUDY = "study";
   private static final String COHORT = "round.cohort";
 
   /** Read on first use. */
@@ -30,6 +34,27 @@ public record Template(String id, String title, String about, List<Field> fields
   /** All of them, set for a federation of so many sites. */
   public static List<Template> all(int sites) {
     return Known.ALL.stream().map(template -> template.withCohort(sites)).toList();
+  }
+
+  /** The same for a person who must choose one of some studies, unless those are null. */
+  public static List<Template> all(int sites, @Nullable Set<String> studies) {
+    return all(sites).stream()
+        .map(template -> studies == null ? template : template.choosingAmong(studies))
+        .toList();
+  }
+
+  private Template choosingAmong(Set<String> studies) {
+    List<Field.Choice> choices =
+        studies.stream().sorted().map(study -> new Field.Choice(study, study)).toList();
+    String first = choices.isEmpty() ? null : choices.get(0).value();
+    Field study =
+        new Field(
+            STUDY, "Study", Field.Type.CHOICE, null, first, false, false, choices, Map.of(), null);
+    return new Template(
+        id,
+        title,
+        about,
+        fields.stream().map(field -> field.key().equals(STUDY) ? study : field).toList());
   }
 
   static Template named(String id) {

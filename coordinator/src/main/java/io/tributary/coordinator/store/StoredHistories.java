@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 public final class StoredHistories {
   public static final String DIRECTORY = "histories";
+  public static final String DIGEST = "[0-9a-f]{64}";
 
   private final Path directory;
 
@@ -43,11 +44,16 @@ public final class StoredHistories {
   }
 
   public Optional<ModelHistory> ofBase(BaseModel base) {
-    return HistoryFile.read(directory.resolve(base.digest() + ".json")).map(HistoryFile::history);
+    return ofBase(base.digest());
+  }
+
+  /** The same by a digest of the form {@link #DIGEST}. */
+  public Optional<ModelHistory> ofBase(String digest) {
+    return HistoryFile.read(directory.resolve(digest + ".json")).map(HistoryFile::history);
   }
 
   public void keepOfBase(HistoryFile file) {
-    if (file.weights() == null || !file.weights().matches("[0-9a-f]{64}")) {
+    if (file.weights() == null || !file.weights().matches(DIGEST)) {
       throw UserErrorException.usage(
           "weights must be the 64 hexadecimal digits of the base model's SHA-256");
     }

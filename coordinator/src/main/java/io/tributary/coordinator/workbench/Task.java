@@ -1,6 +1,7 @@
 package io.tributary.coordinator.workbench;
 
 import com.fasterxml.jackson.annotation.JsonValue;
+import io.tributary.common.access.Visitor;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.KebabCase;
@@ -11,6 +12,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,13 +39,13 @@ final class Task {
   /** What the browser is told. The message is the progress, or why it failed. */
   record View(String id, State state, String message, @Nullable Object result) {}
 
-  private final String owner;
+  private final Visitor owner;
   private final Path directory;
   private final boolean makesFile;
   private View view;
   private @Nullable Thread runner;
 
-  Task(String id, String owner, Path directory, boolean makesFile) {
+  Task(String id, Visitor owner, Path directory, boolean makesFile) {
     this.owner = owner;
     this.directory = directory;
     this.makesFile = makesFile;
@@ -55,7 +57,12 @@ final class Task {
   }
 
   String owner() {
-    return owner;
+    return owner.who();
+  }
+
+  /** Somebody whose limit has changed since may have lost the task's job. */
+  boolean isOf(Visitor visitor) {
+    return owner().equals(visitor.who()) && Objects.equals(owner.studies(), visitor.studies());
   }
 
   boolean isWorking() {

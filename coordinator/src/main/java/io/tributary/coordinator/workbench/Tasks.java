@@ -94,7 +94,7 @@ final class Tasks implements AutoCloseable {
     }
     String unique = UUID.randomUUID().toString();
     String id = purpose + "." + unique;
-    Task task = new Task(id, visitor.who(), directory.resolve(unique), order.makesFile());
+    Task task = new Task(id, visitor, directory.resolve(unique), order.makesFile());
     tasks.put(id, task);
     pool.execute(
         () -> {
@@ -106,7 +106,7 @@ final class Tasks implements AutoCloseable {
 
   synchronized Task find(Visitor visitor, String id) {
     Task task = tasks.get(id);
-    if (task == null || !task.owner().equals(visitor.who())) {
+    if (task == null || !task.isOf(visitor)) {
       throw UserErrorException.failed(
           "this task has expired, or the coordinator was restarted: try again");
     }

@@ -71,7 +71,10 @@ public final class Workbench implements AutoCloseable {
     List<Route> routes = new ArrayList<>(enrolments.routes());
     routes.addAll(tasks.routes());
     routes.add(
-        Route.look("/v1/templates", call -> Answer.of(200, Template.all(sites())), Role.OPERATOR));
+        Route.look(
+            "/v1/templates",
+            call -> Answer.of(200, Template.all(sites(), call.visitor().studies())),
+            Role.OPERATOR));
     routes.add(
         Route.look("/v1/catalogue", call -> Answer.of(200, federation.columns()), Role.OPERATOR));
     routes.add(Route.query("/v1/drafts", this::check, Role.OPERATOR));

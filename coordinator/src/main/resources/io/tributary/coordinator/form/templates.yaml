@@ -4,6 +4,7 @@
   about: Teach a pretrained model to label texts, or to find entities in them.
   fields:
     - &name {key: name, label: Job name, type: text, hint: 'Such as heart-study.'}
+    - &study {key: study, label: Study, type: text, optional: true, hint: People who are limited to this study will see the job.}
     - &reference {key: reference, label: Reference, type: text, optional: true, hint: Such as an ethics vote.}
     - &purpose {key: purpose, label: Purpose, type: text, optional: true, hint: The sites’ stewards read it first.}
     - &sites {key: sites, label: Sites, type: list, offers: sites, optional: true, hint: 'If you choose none, all are asked.'}
@@ -54,6 +55,7 @@
   about: Teach a pretrained vision model to label the sites’ images.
   fields:
     - *name
+    - *study
     - *reference
     - *purpose
     - *sites
@@ -97,6 +99,7 @@
   about: Teach a language model from the sites’ conversations or texts.
   fields:
     - *name
+    - *study
     - *reference
     - *purpose
     - *sites
@@ -122,6 +125,7 @@
   about: Odds ratios, coefficients or rate ratios, as from the pooled rows.
   fields:
     - *name
+    - *study
     - *reference
     - *purpose
     - &members {key: analysis.sites, label: Sites, type: list, offers: sites, optional: true, hint: 'If you choose none, all are asked.'}
@@ -148,6 +152,7 @@
   about: Hazard ratios by Cox regression, or Kaplan–Meier curves.
   fields:
     - *name
+    - *study
     - *reference
     - *purpose
     - *members
@@ -186,6 +191,7 @@
   about: Train a model that predicts one column from the others.
   fields:
     - *name
+    - *study
     - *reference
     - *purpose
     - *sites
@@ -226,6 +232,7 @@
   about: Describe the study population by means, quartiles and counts.
   fields:
     - *name
+    - *study
     - *reference
     - *purpose
     - *members

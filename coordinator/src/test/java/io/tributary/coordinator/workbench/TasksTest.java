@@ -49,6 +49,9 @@ class TasksTest {
       assertThat(tasks.start(BO, "b", ORDER).code()).isEqualTo(202);
       assertThatThrownBy(() -> tasks.find(BO, first.view().id()))
           .isInstanceOf(UserErrorException.class);
+      Visitor limited = new Visitor(ADA.who(), ADA.role(), null, null, Set.of("heart"));
+      assertThatThrownBy(() -> tasks.find(limited, first.view().id()))
+          .isInstanceOf(UserErrorException.class);
       first.cancel();
       assertThat(start(tasks).isWorking()).isTrue();
     }
@@ -57,7 +60,7 @@ class TasksTest {
   @Test
   @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a POSIX shell")
   void cancellingEndsTheProcessAndDeletesItsFiles() throws Exception {
-    Task task = new Task("a", "ada", directory.resolve("a"), true);
+    Task task = new Task("a", ADA, directory.resolve("a"), true);
     CompletableFuture<String> pid = new CompletableFuture<>();
     WorkerProcess worker = shell("echo '{\"kind\":\"PROGRESS\",\"value\":'$$'}'; read never");
     Thread runner =
@@ -78,7 +81,7 @@ class TasksTest {
   @Test
   @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a POSIX shell")
   void aWorkerThatDiesIsExplained() {
-    Task task = new Task("a", "ada", directory.resolve("a"), true);
+    Task task = new Task("a", ADA, directory.resolve("a"), true);
     task.run(shell("echo a warning; exit 137"), ORDER);
     assertThat(task.view().message()).contains("ended without an answer");
     assertThatThrownBy(task::file).hasMessageContaining("no file");

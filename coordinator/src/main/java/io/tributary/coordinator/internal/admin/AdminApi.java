@@ -12,6 +12,8 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.TaskJobs;
+import io.tributary.common.job.internal.JobStudy;
+import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.page.PageServer.Answer;
@@ -39,6 +41,7 @@ import java.io.InputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -52,7 +55,7 @@ import java.util.function.Function;
 
 /**
  * What the person who runs the coordinator can ask it and have it do, as JSON over HTTP, and which
- * roles may.
+ * roles may. {@link StudyRules} says what a person may who is limited to studies.
  *
  * <pre>
  * GET  /v1/status              {@link JobStatus} of the running job, or else of the newest
@@ -112,9 +115,11 @@ final class AdminApi {
     Role[] watchers = {operator, Role.AUDITOR, Role.VIEWER};
     Role[] all = {operator, Role.AUDITOR, Role.VIEWER, Role.STEWARD};
     return List.of(
-        Route.look("/v1/status", call -> seen(jobs.status()), watchers),
+        Route.look("/v1/status", call -> seen(status(call.visitor())), watchers),
         Route.look(
-            "/v1/rounds", call -> seen(jobs.status().thenApply(JobStatus::history)), watchers),
+            "/v1/rounds",
+            call -> seen(status(call.visitor()).thenApply(JobStatus::history)),
+            watchers),
         Route.look("/v1/jobs", call -> list(call.visitor()), all),
         Route.action("/v1/jobs", call -> submit(call.visitor(), submission(call.body())), operator),
         Route.look("/v1/jobs/NAME", call -> seen(jobs.show(call.name())), watchers),
@@ -151,9 +156,32 @@ final class AdminApi {
             operator));
   }
 
+  static List<JobView> seenBy(Visitor asker, List<JobView> all) {
+    return all.stream().filter(job -> asker.sees(job.study())).toList();
+  }
+
+  /** Of the asker's oldest job at work, or else of their newest. */
+  private CompletableFuture<JobStatus> status(Visitor asker) {
+    if (asker.studies() == null) {
+      return jobs.status();
+    }
+    return jobs.list()
+        .thenApply(all -> seenBy(asker, all))
+        .thenApply(
+            own ->
+                own.stream()
+                    .filter(job -> ShownState.of(job.state()) == ShownState.RUNNING)
+                    .min(Comparator.comparing(job -> JobViews.state(job) == ShownState.WAITING))
+                    .or(() -> own.stream().reduce((older, newer) -> newer))
+                    .orElseThrow(JobViews::noneYet))
+        .thenCompose(job -> jobs.show(job.job()))
+        .thenApply(JobDetails::status);
+  }
+
   private Answer list(Visitor asker) {
     return seen(
         jobs.list()
+            .thenApply(all -> seenBy(asker, all))
             .thenApply(
                 all ->
                     asker.site() == null ? all : all.stream().map(AdminApi::forSteward).toList()));
@@ -248,7 +276,9 @@ final class AdminApi {
   }
 
   private Answer auditPage(Visitor asker, String name, long place) {
-    Audit.Page page = Audit.page(name.equals("certs") ? books.authority() : books.home(), place);
+    Audit.Page whole = Audit.page(name.equals("certs") ? books.authority() : books.home(), place);
+    Audit.Page page =
+        asker.studies() == null ? whole : new StudyAudit(books.ledger(), asker).of(whole);
     return Answer.of(
         200,
         asker.site() == null
@@ -293,7 +323,7 @@ final class AdminApi {
     return answer.orElseGet(() -> Answer.of(202, new HomeBases.Upload(base.bytes(), false)));
   }
 
-  private static Submission submission(InputStream body) throws IOException {
+  static Submission submission(InputStream body) throws IOException {
     byte[] text = body.readNBytes(ConfigReader.MAX_CONFIG_BYTES + 1);
     return Submission.read(text, "the submitted job");
   }
@@ -318,7 +348,7 @@ final class AdminApi {
                               "run",
                               view.runId(),
                               "job",
-                              Sha256.hex(StatedTimes.unmarked(job).toJson()));
+                              Sha256.hex(JobStudy.without(StatedTimes.unmarked(job)).toJson()));
                       return view;
                     }),
             CHANGE_TIMEOUT_MILLIS,

@@ -16,6 +16,7 @@ import io.tributary.common.page.Refusals;
 import io.tributary.common.page.Route;
 import io.tributary.common.page.Routes;
 import io.tributary.common.page.Sheet;
+import io.tributary.common.page.StudySubject;
 import io.tributary.common.tls.PeerIdentity;
 import io.tributary.common.wire.AdminHttp;
 import io.tributary.coordinator.JobDetails;
@@ -42,6 +43,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -59,7 +61,7 @@ import org.slf4j.LoggerFactory;
  * A coordinator for people: the subject of its {@link PageServer}, and the {@link AdminApi} by
  * certificate on the sites' port.
  */
-public final class AdminServer implements PageServer.Subject, AutoCloseable {
+public final class AdminServer implements StudySubject, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(AdminServer.class);
   private static final int REMOTE_THREADS = 4;
   private static final int MAX_WAITING = 16;
@@ -75,6 +77,7 @@ public final class AdminServer implements PageServer.Subject, AutoCloseable {
   private final Books books;
   private final JobViews views;
   private final AwaitedUploads awaited = new AwaitedUploads();
+  private final StudyRules studyRules;
   private final List<Route> pageRoutes;
   private final List<Route> api;
   private final ExecutorService remote =
@@ -100,6 +103,7 @@ public final class AdminServer implements PageServer.Subject, AutoCloseable {
       Books books) {
     this.books = books;
     this.views = new JobViews(books.ledger(), books.home(), JobRow::shownState);
+    this.studyRules = new StudyRules(books.ledger(), books.home());
     this.api = new ArrayList<>(new AdminApi(jobs, sites, books, awaited).routes());
     this.pageRoutes = new ArrayList<>(api);
     this.jobs = jobs;
@@ -113,11 +117,22 @@ public final class AdminServer implements PageServer.Subject, AutoCloseable {
   private List<Route> overviewRoutes() {
     Role[] watchers = {Role.OPERATOR, Role.AUDITOR, Role.VIEWER};
     JobOverview overview = new JobOverview(books.ledger(), this::status);
+    Map<Set<String>, JobOverview> limited =
+        Collections.synchronizedMap(new NewestMap<>(MAX_SHEETS));
+    Function<Visitor, JobOverview> overviewOf =
+        visitor ->
+            visitor.studies() == null
+                ? overview
+                : limited.computeIfAbsent(
+                    visitor.studies(), any -> new JobOverview(books.ledger(), this::status));
     ComparedJobs comparison = new ComparedJobs(books.ledger());
     return List.of(
         Route.look(
             "/v1/overview/N",
-            call -> Answer.of(200, overview.since(call.number(), PageServer.soon(jobs.list()))),
+            call ->
+                Answer.of(
+                    200,
+                    overviewOf.apply(call.visitor()).since(call.number(), jobsOf(call.visitor()))),
             watchers),
         Route.look(
             "/v1/comparison/NAME",
@@ -125,7 +140,7 @@ public final class AdminServer implements PageServer.Subject, AutoCloseable {
                 Answer.of(
                     200,
                     comparison
-                        .of(List.of(call.name().split(",", -1)), PageServer.soon(jobs.list()))
+                        .of(List.of(call.name().split(",", -1)), jobsOf(call.visitor()))
                         .stream()
                         .map(Sheet.Section::html)
                         .toList()),
@@ -137,10 +152,24 @@ public final class AdminServer implements PageServer.Subject, AutoCloseable {
     return ready.getAsBoolean() && PageServer.soon(sites.lastWords()) != null;
   }
 
+  private List<JobView> jobsOf(Visitor visitor) {
+    return AdminApi.seenBy(visitor, PageServer.soon(jobs.list()));
+  }
+
+  @Override
+  public Sheet sheetFor(Visitor visitor, String wanted) {
+    return visitor.site() == null
+        ? sheetAmong(jobsOf(visitor), wanted)
+        : stewardsSheet(jobsOf(visitor), visitor.site(), wanted);
+  }
+
   @Override
   public Sheet sheet(String wanted) {
+    return sheetAmong(PageServer.soon(jobs.list()), wanted);
+  }
+
+  private Sheet sheetAmong(List<JobView> all, String wanted) {
     var words = sites.lastWords();
-    List<JobView> all = PageServer.soon(jobs.list());
     return all.stream()
         .filter(job -> job.job().equals(wanted))
         .findFirst()
@@ -200,7 +229,15 @@ public final class AdminServer implements PageServer.Subject, AutoCloseable {
 
   @Override
   public void measure(Metrics into, boolean siteNames) {
-    List<JobView> all = PageServer.soon(jobs.list());
+    measure(PageServer.soon(jobs.list()), into, siteNames);
+  }
+
+  @Override
+  public void measureFor(Visitor visitor, Metrics into, boolean siteNames) {
+    measure(jobsOf(visitor), into, siteNames);
+  }
+
+  private void measure(List<JobView> all, Metrics into, boolean siteNames) {
     SortedMap<String, Sites.LastWord> words = PageServer.soon(sites.lastWords());
     for (JobState each : JobState.values()) {
       ShownState state = each.shown();
@@ -260,7 +297,10 @@ public final class AdminServer implements PageServer.Subject, AutoCloseable {
   /** The jobs and their text, as {@code GET /v1/jobs} gives them to a steward. */
   @Override
   public Sheet stewardsSheet(String site, String wanted) {
-    List<JobView> all = PageServer.soon(jobs.list());
+    return stewardsSheet(PageServer.soon(jobs.list()), site, wanted);
+  }
+
+  private Sheet stewardsSheet(List<JobView> all, String site, String wanted) {
     List<Sheet.Section> sections = new ArrayList<>();
     sections.add(
         new Sheet.Head(
@@ -318,7 +358,7 @@ public final class AdminServer implements PageServer.Subject, AutoCloseable {
 
   @Override
   public List<Route> routes() {
-    return pageRoutes;
+    return studyRules.appliedTo(pageRoutes);
   }
 
   @Override
@@ -390,7 +430,7 @@ public final class AdminServer implements PageServer.Subject, AutoCloseable {
       return RemoteAnswers.fitted(
           request.bare(),
           (Answer)
-              new Routes(routes, audit())
+              new Routes(studyRules.appliedTo(routes), audit())
                   .answer(
                       Visitor.of(person, request.address()),
                       request.method(),

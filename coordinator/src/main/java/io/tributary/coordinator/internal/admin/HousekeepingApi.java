@@ -71,7 +71,13 @@ final class HousekeepingApi {
     releaseExports.accept(job.name());
     CompletableFuture<JobDeletion> deletion =
         jobs.retire(
-                job.name(), ended -> eraser.remove(ended, call.visitor().who(), awaited.digests()))
+                job.name(),
+                ended ->
+                    eraser.remove(
+                        ended,
+                        call.visitor().who(),
+                        awaited.digests(),
+                        other -> call.visitor().sees(other.spec().study())))
             .thenApplyAsync(
                 done -> {
                   eraser.erase(job);

@@ -34,6 +34,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -99,10 +100,16 @@ public final class JobEraser {
    * @param awaited digests of the uploads whose jobs are about to be submitted
    */
   public JobDeletion remove(JobRow job, String who, Set<String> awaited) {
+    return remove(job, who, awaited, any -> true);
+  }
+
+  /** The same for somebody whose answer may name only some of the other jobs. */
+  public JobDeletion remove(
+      JobRow job, String who, Set<String> awaited, Predicate<JobRow> mayName) {
     audit.require(who, "job-deleted", "run", job.runId(), "job", job.jobDigest().hex());
     try {
       deleted.add(job);
-      List<String> kept = moveToTrash(job, awaited);
+      List<String> kept = moveToTrash(job, awaited, mayName);
       return new JobDeletion(job.name(), unsharedBytes(deleted.trash(job)), kept);
     } catch (IOException | UncheckedIOException e) {
       throw unfinished(job.name(), e);
@@ -123,7 +130,7 @@ public final class JobEraser {
     for (JobRow job : ledger.jobs(JobState.ENDED, Integer.MAX_VALUE)) {
       try {
         if (deleted.contains(job) && Files.exists(deleted.trash(job))) {
-          var unusedKept = moveToTrash(job, Set.of());
+          var unusedKept = moveToTrash(job, Set.of(), any -> true);
           erase(job);
         }
       } catch (IOException | UserErrorException e) {
@@ -133,7 +140,8 @@ public final class JobEraser {
   }
 
   /** Returns what stays, and why. */
-  private List<String> moveToTrash(JobRow job, Set<String> awaited) throws IOException {
+  private List<String> moveToTrash(JobRow job, Set<String> awaited, Predicate<JobRow> mayName)
+      throws IOException {
     move(CoordinatorHome.job(home, job.name()).root(), job);
     Map<Path, String> shared = new TreeMap<>(ImportedModels.of(home).madeFor(job.spec()));
     BaseModel base = job.spec().model().base();
@@ -146,7 +154,8 @@ public final class JobEraser {
       List<String> users =
           others.stream()
               .filter(other -> startingPoints(other.spec()).contains(file.getValue()))
-              .map(JobRow::name)
+              .map(other -> mayName.test(other) ? other.name() : "jobs outside your studies")
+              .distinct()
               .toList();
       String what =
           Files.isDirectory(file.getKey())
