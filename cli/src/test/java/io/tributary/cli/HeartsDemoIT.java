@@ -80,6 +80,7 @@ class HeartsDemoIT {
   }
 
   @Test
+  @Tag("if-time")
   void privateRecordsCostTheHospitalsLittle() throws Exception {
     Path out = directory.resolve("out");
     assertThat(

@@ -67,16 +67,19 @@ class PythonIT {
   }
 
   @Test
+  @Tag("if-time")
   void soTheyDoWithTheOldestFlower() throws Exception {
     pythonOf("TRIBUTARY_TEST_OLD_FLOWER", "Flower 1.22").unittest("test_strategies");
   }
 
   @Test
+  @Tag("if-time")
   void aPapersExperimentGoesFromItsDataToItsPlotAndToMlflow() throws Exception {
     pythonOf("TRIBUTARY_TEST_TRANSFORMERS", "peft and mlflow").unittest("test_paper");
   }
 
   @Test
+  @Tag("if-time")
   void theNotebookRunsFromTopToBottom() throws Exception {
     assertThat(
             python(EXAMPLES, "nbconvert, ipykernel, sklearn, matplotlib")

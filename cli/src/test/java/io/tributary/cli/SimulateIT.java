@@ -122,6 +122,7 @@ class SimulateIT {
   }
 
   @Test
+  @Tag("if-time")
   void soDoesAMaskedJobWithItsMasksAndWithout() throws Exception {
     Files.writeString(job, JOB + "privacy: {masked: true}");
     givesTheDeployedRunsModel(1);
@@ -163,6 +164,7 @@ class SimulateIT {
   }
 
   @Test
+  @Tag("if-time")
   void aSweepThatIsKilledGoesOnInTwoProcessesToTheSameDigest() throws Exception {
     String words =
         " sweep --job ../examples/patients/job.yaml --data ../examples/patients/north.csv --sites 3"

@@ -83,6 +83,7 @@ class SpamDemoIT {
 
   @Test
   @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc to measure memory")
+  @Tag("if-time")
   void findsItsEncoderByItself() throws Exception {
     learns();
   }

@@ -203,6 +203,7 @@ class TrainersIT {
   }
 
   @Test
+  @Tag("if-time")
   void graphsOfDl4jAndSameDiffLearnAtBothSites() throws Exception {
     // The same job by graphs that name their tensors otherwise: describe says what the job needs.
     for (String kind : List.of("computation-graph", "samediff")) {

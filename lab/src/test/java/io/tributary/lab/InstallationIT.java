@@ -54,6 +54,7 @@ class InstallationIT {
   }
 
   @Test
+  @Tag("if-time")
   void theWheelRunsTheDemoAndLeavesNothingBehind() throws Exception {
     sh("cp \"$wheel\" .; pip install --no-index *.whl; rm *.whl; touch installed");
     sh("env/bin/tributary prepare; find cache -name '*.jsa' | grep .");

@@ -155,7 +155,7 @@ class KillCampaignIT {
   }
 
   @Test
-  @Tag("release")
+  @Tag("if-time")
   @Timeout(value = 2, unit = TimeUnit.HOURS)
   void manyKillsAtAnyInstantLoseNothingAndCountNothingTwice() throws Exception {
     long seed = Long.getLong("tributary.kills.seed", 1);

@@ -281,6 +281,7 @@ class KilledStateIT {
 
   /** Who is late depends on the clock, so there is no undisturbed model to compare with. */
   @Test
+  @Tag("if-time")
   void lateUpdatesAreCountedOnceWhoeverIsKilled() throws Exception {
     JobSpec plain = jobWith(10_000, "", ""); // it is stopped long before
     JobSpec job =

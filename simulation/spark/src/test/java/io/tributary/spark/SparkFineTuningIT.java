@@ -79,6 +79,7 @@ class SparkFineTuningIT {
   }
 
   @Test
+  @Tag("if-time")
   void anExecutorGetsTheImagesToo() throws Exception {
     for (String site : List.of("north", "south")) {
       Path from = Path.of("../../examples/pictures", site).toAbsolutePath();

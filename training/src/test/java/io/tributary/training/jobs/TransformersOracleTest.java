@@ -39,6 +39,7 @@ class TransformersOracleTest {
   }
 
   @Test
+  @Tag("if-time")
   void realWeightsAnswerAndLearnAsInTransformers() throws Exception {
     add(
         "lora",
