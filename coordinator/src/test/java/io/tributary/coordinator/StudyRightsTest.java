@@ -419,6 +419,20 @@ class StudyRightsTest {
   }
 
   @Test
+  void aModelsHistoryNamesItsOwnStudysJobThoughAnotherStudyHasTrainedTheSameWeights()
+      throws Exception {
+    finish(Kinds.with(Kinds.with(job("heart-done", "heart", 1), "study", "lung"), "name", "twin"));
+    String weights = view("heart-done").modelDigest();
+    assertThat(view("twin").modelDigest()).isEqualTo(weights);
+
+    finish(startingFrom(job("more", "heart", 1), weights));
+
+    assertThat(new Person("operator", "ada", HEART).get("/v1/jobs/more/history").body())
+        .contains("heart-done")
+        .doesNotContain("twin");
+  }
+
+  @Test
   void aLimitEndsThePersonsEarlierCertificateAndLinksAndOutlivesARestart() throws Exception {
     Person earlier = new Person("operator", "ada", null);
     assertThat(Files.readString(server.home().resolve("page-people/ada")))

@@ -24,6 +24,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -122,15 +123,20 @@ public final class JobHistories {
         .over(below);
   }
 
-  /** The ledger also knows deleted jobs, and those of releases that wrote no history. */
+  /**
+   * The ledger also knows deleted jobs, and those of releases that wrote no history. Equal jobs of
+   * two studies give equal weights, so a job of the same study comes first, and else the newest.
+   */
   private Optional<JobRow> trainerOf(String digest, JobRow later) {
+    Predicate<JobRow> ofItsStudy = job -> Objects.equals(job.spec().study(), later.spec().study());
     return ledger.jobs().stream()
         .takeWhile(job -> !job.runId().equals(later.runId()))
         .filter(
             job ->
                 ledger.models(job.runId(), 1).stream()
                     .anyMatch(model -> model.digest().equals(digest)))
-        .reduce((older, newer) -> newer);
+        .reduce(
+            (older, newer) -> ofItsStudy.test(older) && !ofItsStudy.test(newer) ? older : newer);
   }
 
   private TrainingJob settings(JobRow job) {
