@@ -236,6 +236,24 @@ class GovernanceTest extends ExampleFederation {
   }
 
   @Test
+  void aNewCertificateKeepsAPersonsLimitUntilItIsLifted() throws Exception {
+    String issue = "certs issue --dir ~pki --operator ada --force";
+    String list =
+        "job list --coordinator localhost:" + coordinator.port() + " --identity ~pki/people/ada";
+    run(0, "job submit --config ~coordinator.yaml --job ~job.yaml");
+    run(0, issue + " --study heart");
+    assertThat(run(0, issue)).contains("limited to the studies heart, as before");
+    run(0, "certs revoke --dir ~pki --person ada");
+    run(0, issue);
+    assertThat(run(0, list)).doesNotContain("patients");
+
+    run(2, issue + " --study heart --study *");
+    run(0, issue + " --study *");
+    assertThat(run(0, list)).contains("patients");
+    assertThat(run(0, issue)).doesNotContain("limited");
+  }
+
+  @Test
   void eachRoleMayDoItsPartAndNoMore() throws Exception {
     run(0, "certs issue --dir ~pki --operator ada");
     run(0, "certs issue --dir ~pki --auditor bob");

@@ -36,6 +36,8 @@ import picocli.CommandLine.Option;
       "  tributary certs issue --dir pki --coordinator --host fed.example.org"
     })
 final class CertsIssueCommand extends AuthorityVerb {
+  private static final Set<String> ALL_STUDIES = Set.of("*");
+
   @ArgGroup(multiplicity = "1")
   private Owner owner;
 
@@ -49,7 +51,8 @@ final class CertsIssueCommand extends AuthorityVerb {
   @Option(
       names = "--study",
       paramLabel = "NAME",
-      description = "Limit a person to the jobs of this study; may be repeated. Default: all jobs.")
+      description =
+          "Limit a person to the jobs of this study; may be repeated. \"*\" lifts a limit. Default: the limit of the person's last certificate, or none.")
   private Set<String> studies;
 
   @Option(
@@ -150,18 +153,17 @@ final class CertsIssueCommand extends AuthorityVerb {
               : owner.operator != null ? "operator" : "auditor";
       SiteName person = new SiteName(parts[0]);
       Path files = out == null ? directory.resolve("people").resolve(parts[0]) : out;
-      boolean wasLimited = isLimited(person);
-      report(
-          studies == null
-              ? authority.issuePerson(kind, person, files, force)
-              : authority.issuePerson(kind, person, studies, files, force));
-      if (studies != null) {
-        err().printf("%s is limited to the studies %s.%n", person, String.join(", ", studies));
-      } else if (wasLimited) {
+      Set<String> limit = studies == null ? lastLimit(person) : studies;
+      if (limit.equals(ALL_STUDIES)) {
+        report(authority.issuePerson(kind, person, files, force));
+      } else {
+        report(authority.issuePerson(kind, person, limit, files, force));
         err()
             .printf(
-                "warning: %s was limited to studies, and now has all jobs. To keep a limit, issue the certificate again with --study.%n",
-                person);
+                "%s is limited to the studies %s%s.%n",
+                person,
+                String.join(", ", limit),
+                studies == null ? ", as before: --study \"*\" lifts the limit" : "");
       }
       err()
           .println(
@@ -175,13 +177,18 @@ final class CertsIssueCommand extends AuthorityVerb {
     return 0;
   }
 
-  private boolean isLimited(SiteName person) {
+  /**
+   * Also that of an expired or revoked certificate, so that no renewal widens a person's rights.
+   */
+  private Set<String> lastLimit(SiteName person) {
     SiteRegister register = new SiteRegister(directory, Clock.systemUTC());
-    return register.exists()
-        && register.list().stream()
+    return (register.exists() ? register.list() : List.<SiteRegister.Entry>of())
+        .stream()
             .filter(entry -> entry.site().equals(person) && entry.certificate() != null)
             .flatMap(entry -> PeerIdentity.Person.of(entry.certificate()).stream())
-            .anyMatch(known -> known.studies().isPresent());
+            .flatMap(known -> known.studies().stream())
+            .findFirst()
+            .orElse(ALL_STUDIES);
   }
 
   private void renewCoordinator(CertificateAuthority authority) {
