@@ -49,6 +49,7 @@ final class JobNewCommand extends Verb {
       # Optional. The sites' stewards read purpose and reference first.
       # purpose: What this study is for
       # reference: ethics vote 114
+      # study: letters           # people can be limited to the jobs of a study
       # dataset: notes           # default: each site's `data`
       # sites: [north, south]    # default: all; then leave out round.cohort
       """;

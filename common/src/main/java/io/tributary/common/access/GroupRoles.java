@@ -1,6 +1,7 @@
 package io.tributary.common.access;
 
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.SignOnConfig;
 import io.tributary.common.config.SignOnConfig.Group;
 import io.tributary.common.store.Sha256;
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * {@code admin.sign-on} stays as it was.
  */
 public final class GroupRoles {
+  private static final int MAX_QUOTED_CHARACTERS = 200;
   private static final List<Role> STRONGEST_FIRST =
       List.of(Role.OPERATOR, Role.AUDITOR, Role.STEWARD, Role.VIEWER);
   private static final Comparator<Group> RANK =
@@ -66,7 +68,8 @@ public final class GroupRoles {
                     new NotSignedInException(
                         person.withoutRole(),
                         person.label()
-                            + " is in no group that has a role on this page: ask whoever runs it"));
+                            + " is in no group that has a role on this page: ask whoever runs it. The provider names "
+                            + quoted(person.groups())));
     BitSet places = new BitSet();
     known.stream()
         .filter(name -> RANK.compare(group(name), strongest) == 0)
@@ -76,6 +79,15 @@ public final class GroupRoles {
         strongest.role() + " " + person.label() + site,
         stamp,
         Base64.getEncoder().encodeToString(places.toByteArray()));
+  }
+
+  /** The usual mistake is another spelling of a group, which only the provider's own shows. */
+  private static String quoted(Set<String> groups) {
+    return groups.isEmpty()
+        ? "no groups"
+        : OneLine.of(
+            groups.stream().sorted().collect(Collectors.joining(", ", "the groups ", "")),
+            MAX_QUOTED_CHARACTERS);
   }
 
   /** Nobody, if the pass was made under other settings. */

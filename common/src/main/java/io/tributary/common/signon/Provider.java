@@ -266,7 +266,7 @@ final class Provider {
       return http.send(request);
     } catch (IOException e) {
       throw new IOException(
-          "the sign-in provider %s cannot be reached (%s): try again later"
+          "the sign-in provider %s cannot be reached (%s): try again later, or tell whoever runs this page"
               .formatted(config.issuer(), quote(e.getMessage())),
           e);
     }

@@ -141,8 +141,13 @@ final class ProviderHttp {
       return "unknown host " + OneLine.of(failure);
     }
     return failure instanceof SSLHandshakeException
-        ? "TLS failed, perhaps because admin.sign-on.ca lacks its root: " + OneLine.of(failure)
+        ? "TLS failed, perhaps because admin.sign-on.ca lacks its root: " + innermost(failure)
         : OneLine.of(failure);
+  }
+
+  /** The outer messages only add the names of Java's classes. */
+  private static String innermost(Throwable failure) {
+    return failure.getCause() == null ? OneLine.of(failure) : innermost(failure.getCause());
   }
 
   private String tooSlow() {

@@ -106,8 +106,11 @@ public final class OuterTls {
     }
   }
 
-  /** Says what went wrong, as the rest of a sentence whose subject is the ingress. */
-  public static String explain(Throwable failure, String host) {
+  /**
+   * Says what went wrong, as the rest of a sentence whose subject is the ingress. The CA may be
+   * null.
+   */
+  public static String explain(Throwable failure, String host, Path ca) {
     List<Throwable> causes = TlsFailure.causes(failure);
     if (includes(
         causes, CertificateExpiredException.class, CertificateNotYetValidException.class)) {
@@ -116,6 +119,9 @@ public final class OuterTls {
     } else if (causes.stream().anyMatch(cause -> OTHER_HOST.matcher(cause.toString()).find())) {
       return "is refused: its certificate is not for %s; check the URL, or tell the proxy's operator"
           .formatted(host);
+    } else if (includes(causes, CertificateException.class) && ca != null) {
+      return "is refused: its certificate is not from a trusted authority. Only those in %s count: ask the proxy's operator for its CA, and whether the proxy sends its intermediates"
+          .formatted(ca);
     } else if (includes(causes, CertificateException.class)) {
       return "is refused: its certificate is not from a trusted authority. Name your organisation's"
           + " CA by --https-ca FILE, or by coordinator.https-ca in the site's file. For the"

@@ -186,7 +186,7 @@ public final class TlsFailure {
 
   private static String remedy(CertificateRole self) {
     return self == CertificateRole.SITE
-        ? "; check the address, ca.pem and this machine's clock"
+        ? "; check the address, ca.pem and this machine's clock. A reverse proxy's address begins with https://"
         : "; nothing of it was read";
   }
 

@@ -169,7 +169,7 @@ final class IngressDialer extends SimpleChannelInboundHandler<HttpResponse> {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    fail(context, OuterTls.explain(cause, route.host()));
+    fail(context, OuterTls.explain(cause, route.host(), route.httpsCa()));
   }
 
   @Override

@@ -9,7 +9,7 @@ const POLL_MILLIS = 1000;
 const ANSWER_MILLIS = 10000;
 const SUBMIT_MILLIS = 120000;
 
-/** @type {{who: string, may: string[]} | null} */
+/** @type {{who: string, may: string[], studies?: string[]} | null} */
 let visitor = null;
 
 export const isSignedIn = () => localStorage.getItem(KEY) !== null;
@@ -89,10 +89,10 @@ export async function submit(job) {
   throw new Error('The coordinator has stopped answering, and may have taken the job. Start it again only under the same name, so that it cannot run twice.');
 }
 
-/** Learns what this visitor may do, and returns their name. */
+/** Learns what this visitor may do, and returns their name and studies. */
 export async function identify() {
   visitor ??= await call('v1/me');
-  return visitor?.who ?? '';
+  return (visitor?.who ?? '') + (visitor?.studies ? `, limited to ${visitor.studies.join(', ')}` : '');
 }
 
 /** @param {string} secret a link's code, or a token */

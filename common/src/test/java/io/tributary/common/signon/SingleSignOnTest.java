@@ -187,7 +187,8 @@ class SingleSignOnTest {
   void groupsAreFoundWhereProvidersPutThemAndNeverGuessed() throws Exception {
     start("");
     assertThat(signIn(Map.of("name", "Ada", "groups", "ops"))).isEqualTo(SIGNED_IN);
-    assertThat(signIn(Map.of("groups", "ops,staff"))).contains("is in no group");
+    assertThat(signIn(Map.of("groups", "ops,staff")))
+        .contains("is in no group", "names the groups ops,staff");
     assertThat(signIn(Map.of("groups", Map.of("ops", false)))).contains("no list of texts");
     assertThat(signIn(Map.of())).contains("names no groups");
     assertThat(signIn(Map.of("_claim_names", Map.of("groups", "src1")))).contains("too many");

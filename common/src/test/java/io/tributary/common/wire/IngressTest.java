@@ -223,7 +223,9 @@ class IngressTest {
     Instant past = Instant.now().minus(Duration.ofHours(1));
     try (TlsEndingProxy expired = new TlsEndingProxy(port, directory, own -> own.notAfter(past))) {
       assertRefused(expired.route(), "its certificate has expired");
-      assertRefused(route.trusting(expired.route().httpsCa()), "not from a trusted authority");
+      assertRefused(
+          route.trusting(expired.route().httpsCa()),
+          "not from a trusted authority. Only those in " + expired.route().httpsCa());
     }
   }
 
