@@ -411,6 +411,7 @@ class StudyRightsTest {
     String own = view("heart-done").modelDigest();
     assertThat(ada.commands.submit(startingFrom(job("more", "heart", 1), own)).study())
         .isEqualTo("heart");
+    assertThat(auditOf(ada, false)).containsPattern("operator ada\",\"did\":\"submitted");
     finish(startingFrom(job("lung-more", "lung", 1), own));
     assertThat(ada.commands.delete("heart-done").kept())
         .singleElement()

@@ -173,8 +173,8 @@ final class AuditCommand extends Noun {
           page -> {
             if (!page.whole()) {
               throw UserErrorException.refused(
-                  "a steward sees only the lines of one site, and cannot verify the chain: ask"
-                      + " an auditor");
+                  "a steward sees only the lines of one site, and a person with a limit only those of"
+                      + " some studies, so neither can verify the chain: ask an auditor without a limit");
             }
             for (String line : page.lines()) {
               lines++;
