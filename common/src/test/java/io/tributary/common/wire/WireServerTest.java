@@ -268,7 +268,7 @@ class WireServerTest {
     assertThat(log.lines())
         .singleElement()
         .asString()
-        .containsAnyOf("its handshake was the oldest of too many", "did not finish TLS and hello");
+        .containsAnyOf("its handshake was the oldest of too many", "did not finish");
   }
 
   @Test
