@@ -137,6 +137,8 @@ class StudyRightsTest {
 
   private static JobSpec job(String name, String study, int cohort) {
     JobSpec job = Kinds.with(TlsFederation.job(name, 1, cohort), "seed", (long) name.hashCode());
+    // A job that lacks a site must still wait when a busy machine has walked all routes.
+    job = Kinds.with(job, "round", Kinds.with(job.round(), "start-wait-millis", 3_600_000L));
     return Kinds.with(job, "study", study);
   }
 
