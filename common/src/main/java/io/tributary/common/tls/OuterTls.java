@@ -33,7 +33,7 @@ public final class OuterTls {
   /** A system's whole bundle has a few hundred KiB. */
   private static final int MAX_BUNDLE_BYTES = 4 << 20;
 
-  /** Of Debian and Alpine, Red Hat, and SUSE. The Java in our archives does not read them. */
+  /** Where Linux systems keep their trusted CAs. The Java in our archives does not read them. */
   private static final List<String> SYSTEM_BUNDLES =
       List.of(
           "/etc/ssl/certs/ca-certificates.crt",

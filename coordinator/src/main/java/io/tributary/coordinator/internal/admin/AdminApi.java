@@ -160,7 +160,7 @@ final class AdminApi {
     return all.stream().filter(job -> asker.sees(job.study())).toList();
   }
 
-  /** Of the asker's oldest job at work, or else of their newest. */
+  /** Returns the status of the oldest running job that the asker sees, or else of the newest. */
   private CompletableFuture<JobStatus> status(Visitor asker) {
     if (asker.studies() == null) {
       return jobs.status();
