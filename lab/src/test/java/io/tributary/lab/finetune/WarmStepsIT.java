@@ -4,24 +4,41 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 @Tag("slow")
 @Timeout(600)
 class WarmStepsIT {
+  private static final Path LAUNCHER =
+      Path.of(System.getProperty("tributary.dist"), "bin/tributary");
+
+  static Stream<String> options() throws IOException {
+    String ofSimulations =
+        Pattern.compile("(?m)^hottest=\"(?:\\$hottest )?(.*)\"$")
+            .matcher(Files.readString(LAUNCHER))
+            .results()
+            .map(line -> line.group(1))
+            .collect(Collectors.joining(" "));
+    assertThat(ofSimulations).contains("Tier4");
+    return Stream.of("", ofSimulations, "-Dtributary.onednn=false -XX:MaxVectorSize=16");
+  }
+
   @ParameterizedTest
-  @ValueSource(strings = {"", "-Dtributary.onednn=false -XX:MaxVectorSize=16"})
-  void noKernelBoxesItsVectorsWithDefaultOptionsOrAsOnArm(String options, @TempDir Path directory)
+  @MethodSource("options")
+  void noKernelBoxesItsVectorsAtASiteInASimulationOrAsOnArm(String options, @TempDir Path directory)
       throws Exception {
     ProcessBuilder builder =
-        new ProcessBuilder(
-            System.getProperty("tributary.dist") + "/bin/tributary",
-            directory.resolve("llama").toString());
+        new ProcessBuilder(LAUNCHER.toString(), directory.resolve("llama").toString());
     builder
         .environment()
         .putAll(
