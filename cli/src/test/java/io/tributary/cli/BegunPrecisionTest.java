@@ -106,7 +106,7 @@ class BegunPrecisionTest extends ExampleFederation {
   void aSiteThatIsUpgradedBeforeItsFirstReceiptTakesInt8OnlyForNewJobs() throws Exception {
     interruptTheFirstRound();
     Path kept = site().homePath().resolve("precision");
-    assertThat(kept).isEmptyFile();
+    assertThat(kept).hasContent("* auto");
     Files.delete(kept); // older programs wrote none
     startSitesIn("int8");
 

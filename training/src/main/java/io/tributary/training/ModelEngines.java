@@ -53,6 +53,11 @@ public final class ModelEngines {
     };
   }
 
+  /** How the back end cpu trains this model, in a few words. */
+  public static String describeCpu(TransformerConfig model, Precision precision) {
+    return Processor.describe(precision, model);
+  }
+
   /**
    * Opens an engine, but never PyTorch.
    *

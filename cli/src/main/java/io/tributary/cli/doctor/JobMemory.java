@@ -52,7 +52,7 @@ record JobMemory(
 
   /** On the engine of commands and simulations. */
   static JobMemory of(JobOutline job) {
-    return of(job, job.toTrain(), Optional.empty());
+    return of(job, job.toTrain().withInt8Copy(job.model(), Precision.AUTO, 1), Optional.empty());
   }
 
   /** On the engine of a site's file. */
@@ -66,9 +66,7 @@ record JobMemory(
     MemoryNeed.Engine engine = PretrainedEngines.expected(rules, job.model(), backend(site));
     return of(
         job,
-        ComputeChoices.precision(site.training().precision()) == Precision.INT8
-            ? job.toTrain(engine).withInt8Copy(job.model(), 1)
-            : job.toTrain(engine),
+        job.toTrain(engine).withInt8Copy(job.model(), ComputeChoices.precision(site.training().precision()), 1),
         engine == MemoryNeed.Engine.PYTORCH_GPU && GpuCard.installed().isEmpty()
             ? Optional.of(
                 "engine.device is "

@@ -106,7 +106,7 @@ final class OutDirectory {
    * auto} keeps the meaning that it had then.
    */
   static Precision precision(SimulationOptions options) throws IOException {
-    Precision stated = Precision.of(PRECISION, options.precision()).pinned();
+    Precision stated = Precision.of(PRECISION, options.precision());
     if (stated != Precision.AUTO) {
       return stated;
     }

@@ -9,8 +9,8 @@ import java.util.stream.Stream;
  */
 public enum Precision {
   /**
-   * As {@link #BFLOAT16} where the processor has instructions for it and the model is wide enough
-   * to gain; else as {@link #FLOAT32}.
+   * For a model that is wide enough to gain: as {@link #INT8}, and otherwise as {@link #BFLOAT16}
+   * where the processor has instructions for it. All else is as {@link #FLOAT32}.
    */
   AUTO,
   /** No factor is rounded. */
@@ -34,11 +34,6 @@ public enum Precision {
             () ->
                 new IllegalArgumentException(
                     key + " is " + word + " but must be auto, float32, bfloat16 or int8"));
-  }
-
-  /** What a job that begins now keeps to its end, even if {@code auto} changes its meaning. */
-  public Precision pinned() {
-    return this == AUTO ? AUTO_WITHOUT_INT8 : this;
   }
 
   @Override

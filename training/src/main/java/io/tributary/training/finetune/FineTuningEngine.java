@@ -52,7 +52,7 @@ public final class FineTuningEngine implements HeadEncoder {
     MemoryNeed need =
         MemoryNeed.of(config, StoredTypes.of(config), MemoryNeed.Engine.of(kind), Long.MAX_VALUE);
     int engines = Math.max(1, Runtime.getRuntime().availableProcessors() / ComputeThreads.count());
-    space.keepsInt8Copy = !need.withInt8Copy(config, engines).equals(need);
+    space.keepsInt8Copy = !need.withInt8Copy(config, precision, engines).equals(need);
   }
 
   /**

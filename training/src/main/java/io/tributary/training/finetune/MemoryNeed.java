@@ -8,6 +8,8 @@ import io.tributary.common.runtime.MemoryLimits;
 import io.tributary.common.tensor.TensorSpec;
 import io.tributary.training.backend.BackendKind;
 import io.tributary.training.backend.KeyValueCache;
+import io.tributary.training.backend.cpu.Processor;
+import io.tributary.training.engine.Precision;
 import io.tributary.training.pretrained.internal.formats.StoredTypes;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -97,20 +99,20 @@ public record MemoryNeed(
   }
 
   /**
-   * The same with an int8 copy of the blocks' frozen matrices, if that fits beside so many engines.
+   * The same with an int8 copy of the blocks' frozen matrices, if the precision uses one and it fits beside so many engines.
    * Without the copy, int8 gives the same bits more slowly, so it never makes a model too large.
    */
-  public MemoryNeed withInt8Copy(TransformerConfig model, int engines) {
-    if (engine != Engine.DL4J || model.tuning().kind() == TuningRules.Kind.HEAD_ONLY) {
+  public MemoryNeed withInt8Copy(TransformerConfig model, Precision precision, int engines) {
+    return withInt8Copy(model, precision, engines, MemoryLimits.here());
+  }
+
+  MemoryNeed withInt8Copy(TransformerConfig model, Precision precision, int engines, MemoryLimits limits) {
+    if (engine != Engine.DL4J || !Processor.takesInt8(precision, model)) {
       return this;
     }
-    long copy =
-        blockMatrices(model)
-            .filter(tensor -> !tensor.trainable())
-            .mapToLong(TensorSpec::size)
-            .sum();
+    long copy = blockMatrices(model).mapToLong(TensorSpec::size).sum();
     MemoryNeed more = new MemoryNeed(work, sharedBytes + copy, nativeBytes, heapBytes);
-    return more.objection(engines, MemoryLimits.here()).isEmpty() ? more : this;
+    return more.objection(engines, limits).isEmpty() ? more : this;
   }
 
   private static Stream<TensorSpec> blockMatrices(TransformerConfig model) {

@@ -16,6 +16,15 @@ import io.tributary.training.backend.cpu.Processor;
 import io.tributary.training.engine.Precision;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.pretrained.TinyCheckpoints;
+import io.tributary.common.model.InitialWeights;
+import io.tributary.common.runtime.MemoryLimits;
+import io.tributary.training.export.ModelExport;
+import io.tributary.training.export.WeightType;
+import io.tributary.training.kernels.Simd;
+import io.tributary.training.pretrained.internal.formats.StoredTypes;
+import java.nio.file.Files;
+import java.util.function.Supplier;
+import org.bytedeco.javacpp.Pointer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -68,6 +77,63 @@ class Int8TrainingTest {
               .containsExactlyElementsOf(exact.vectors(weights, batch, model.width()));
         }
       }
+    }
+  }
+
+  /** As narrow as a model can be for which {@code auto} takes int8. */
+  private static TransformerConfig wide(String tuning) throws IOException {
+    Path files = directory.resolve("wide");
+    if (Files.notExists(files)) {
+      TransformerConfig base = new TransformerConfig(256, 256, 4, 4, 1024, 160);
+      ModelExport.plan("wide", base, ModelExport.Format.SAFETENSORS, WeightType.F32, files)
+          .write(InitialWeights.create(base.layout(), 1), files);
+    }
+    return cases.model(files, tuning, "");
+  }
+
+  private static float[] gradient(TransformerConfig model, Precision precision) {
+    try (FineTuningEngine engine = new FineTuningEngine(model, BackendKind.CPU, precision)) {
+      return gradient(engine, TinyCheckpoints.shaken(model.layout(), 5), batch(model, 9));
+    }
+  }
+
+  @Test
+  void autoTakesInt8ForLoraOnAWideModelAndSaysSoButNotInAJobFromBeforeInt8() throws IOException {
+    assumeTrue(Simd.available(), "auto takes int8 only with the vector kernels");
+    TransformerConfig wide = wide(LORA);
+    TransformerConfig narrow = cases.model("bert", LORA, CLASSES);
+
+    assertThat(gradient(wide, Precision.AUTO))
+        .isNotEqualTo(gradient(wide, Precision.AUTO_WITHOUT_INT8));
+    assertThat(Processor.describe(Precision.AUTO, wide)).contains("int8");
+    assertThat(Processor.describe(Precision.AUTO_WITHOUT_INT8, wide)).doesNotContain("int8");
+    assertThat(Processor.describe(Precision.AUTO, wide(FULL))).doesNotContain("int8");
+    assertThat(Processor.describe(Precision.AUTO, narrow)).endsWith(", float32");
+    assertThat(gradient(narrow, Precision.AUTO)).isEqualTo(gradient(narrow, Precision.FLOAT32));
+  }
+
+  @Test
+  void theEstimateCoversTheInt8CopyAndAModelThatJustFitsGoesWithoutIt() throws IOException {
+    TransformerConfig model = wide(LORA);
+    MemoryNeed plain = MemoryNeed.of(model, StoredTypes.of(model), MemoryNeed.Engine.DL4J, 0);
+    MemoryNeed roomy = plain.withInt8Copy(model, Precision.INT8, 1);
+    long fitted = plain.sharedBytes() + plain.nativeBytes();
+    MemoryLimits tight = new MemoryLimits(1L << 32, 1L << 30, fitted);
+
+    assertThat(roomy.sharedBytes() - plain.sharedBytes()).isEqualTo(4 * 12 * 256 * 256);
+    assertThat(plain.objection(1, tight)).isEmpty();
+    assertThat(plain.withInt8Copy(model, Precision.INT8, 1, tight)).isEqualTo(plain);
+    assertThat(bytesOfAStep(model, () -> new FineTuningEngine(model, BackendKind.CPU, Precision.INT8)))
+        .isBetween(roomy.sharedBytes(), roomy.sharedBytes() + roomy.nativeBytes());
+    assertThat(bytesOfAStep(model, () -> new FineTuningEngine(model, CpuBackend.forTraining(model, Precision.INT8), KeptActivations.ALL)))
+        .isLessThan(fitted);
+  }
+
+  private static long bytesOfAStep(TransformerConfig model, Supplier<FineTuningEngine> open) {
+    long before = Pointer.totalBytes();
+    try (FineTuningEngine engine = open.get()) {
+      gradient(engine, TinyCheckpoints.shaken(model.layout(), 5), batch(model, 150, 150, 150, 62));
+      return Pointer.totalBytes() - before;
     }
   }
 

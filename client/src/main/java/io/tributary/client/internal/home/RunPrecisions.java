@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
  * after an upgrade, or after a change of the site's file.
  *
  * <p>The home's file {@code precision} is written at a start that changes the precision. It has a
- * line {@code RUN VALUE} for each run from before a change, and {@code * VALUE} for all others. It
- * is empty while the site has only had {@code auto} without int8, and older programs wrote none.
+ * line {@code RUN VALUE} for each run from before a change, and {@code * VALUE} for all others.
+ * Programs from before int8 wrote none.
  */
 public final class RunPrecisions {
   private static final Logger LOG = LoggerFactory.getLogger(RunPrecisions.class);
@@ -49,10 +49,10 @@ public final class RunPrecisions {
         byRun.put(OTHER_RUNS, stated); // older programs followed these too
       }
       Precision before = byRun.getOrDefault(OTHER_RUNS, Precision.AUTO_WITHOUT_INT8);
-      boolean changed = before != stated.pinned();
+      boolean changed = before != stated;
       if (changed) {
         knownRuns(home).forEach(run -> byRun.putIfAbsent(run, before));
-        byRun.put(OTHER_RUNS, stated.pinned());
+        byRun.put(OTHER_RUNS, stated);
       }
       if (first || changed) {
         StringBuilder lines = new StringBuilder();
@@ -95,8 +95,8 @@ public final class RunPrecisions {
 
   /** Returns the precision of a run's tasks, and logs once if new runs get another. */
   public Precision of(String run) {
-    Precision kept = byRun.getOrDefault(run, stated.pinned());
-    if (kept != stated.pinned() && logged.add(run)) {
+    Precision kept = byRun.getOrDefault(run, stated);
+    if (kept != stated && logged.add(run)) {
       LOG.info(
           "job={} keeps the precision that it began with, {}: training.precision {} holds for new jobs",
           run,

@@ -45,7 +45,7 @@ public final class CpuBackend implements Backend, RecordPacking {
   public static CpuBackend forTraining(TransformerConfig config, Precision precision) {
     CpuBackend backend =
         new CpuBackend(config, Processor.matmuls(precision, config.width()), false);
-    backend.int8 = Processor.takesInt8(precision) ? new Int8Matmuls() : null;
+    backend.int8 = Processor.takesInt8(precision, config) ? new Int8Matmuls() : null;
     return backend;
   }
 

@@ -1,12 +1,13 @@
 package io.tributary.training.backend.cpu;
 
+import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.Precision;
 import io.tributary.training.kernels.Simd;
 
 /** What the CPU back end can use of this machine. */
 public final class Processor {
-  /** The least width of a model at which bfloat16 is chosen unasked. */
+  /** The least width of a model at which bfloat16 or int8 is chosen unasked. */
   private static final int WORTH_ROUNDING = 256;
 
   private Processor() {}
@@ -37,9 +38,21 @@ public final class Processor {
         : Bfloat16Matmuls.emulated(plain);
   }
 
-  /** Whether training multiplies with frozen weights in int8. */
-  static boolean takesInt8(Precision precision) {
-    return precision == Precision.INT8 && hasOneDnn();
+  /** Whether training multiplies with this model's frozen blocks in int8. */
+  public static boolean takesInt8(Precision precision, TransformerConfig model) {
+    return switch (model.tuning().kind()) {
+      case LORA, BIAS_ONLY -> takesInt8(precision, model.width());
+      case FULL, HEAD_ONLY -> false;
+    };
+  }
+
+  private static boolean takesInt8(Precision precision, int width) {
+    return switch (precision) {
+      // In plain loops, rounding the inputs would cost more than the integers save.
+      case AUTO -> width >= WORTH_ROUNDING && usesKernels() && hasOneDnn();
+      case INT8 -> hasOneDnn();
+      case AUTO_WITHOUT_INT8, FLOAT32, BFLOAT16 -> false;
+    };
   }
 
   private static boolean rounds(Precision precision, int width) {
@@ -50,17 +63,24 @@ public final class Processor {
     };
   }
 
-  /** What computes, in a few words. */
+  /** What computes LoRA on a wide model, in a few words. */
   public static String describe(Precision precision) {
+    return describe(precision, WORTH_ROUNDING, takesInt8(precision, WORTH_ROUNDING));
+  }
+
+  /** What trains this model, in a few words. */
+  public static String describe(Precision precision, TransformerConfig model) {
+    return describe(precision, model.width(), takesInt8(precision, model));
+  }
+
+  private static String describe(Precision precision, int width, boolean int8) {
+    String floats =
+        !rounds(precision, width) ? "float32" : hasBfloat16() ? "bfloat16" : "emulated bfloat16";
     return "%s, %s, %s"
         .formatted(
             hasOneDnn() ? "oneDNN" : "OpenBLAS",
-            Simd.available() ? "Vector API" : "plain loops",
-            takesInt8(precision)
-                ? "int8"
-                : !rounds(precision, WORTH_ROUNDING)
-                    ? "float32"
-                    : hasBfloat16() ? "bfloat16" : "emulated bfloat16");
+            usesKernels() ? "Vector API" : "plain loops",
+            int8 ? "int8 and " + floats : floats);
   }
 
   /** The best rate of a product whose factors stay in the caches, in operations a second. */
