@@ -165,7 +165,7 @@ class ServingGuideTest {
   private static List<String> commands() throws IOException {
     try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       String guide =
-          Files.readString(Path.of("../docs/how-to/serving.md"))
+          Files.readString(Path.of("../docs/how-to/chat.md"))
               .replace("\\\n", "")
               .replace("8080", Integer.toString(free.getLocalPort()));
       return Pattern.compile("(?s)```sh\n(.*?)```")
