@@ -80,7 +80,7 @@ class Site:
 
 
 class Transformer:
-    """docs/reference/models.md has the formulas. Matrices are (in, out)."""
+    """docs/reference/models.md names the parts. Matrices are (in, out)."""
 
     def __init__(self, weights, plan, device):
         self.w, self.config, self.device = weights, plan["model"], device
