@@ -3,6 +3,7 @@ package io.tributary.cli.manual;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.client.SiteConfig;
+import io.tributary.client.SitePolicy;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.coordinator.CoordinatorConfig;
 import java.io.IOException;
@@ -11,10 +12,12 @@ import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -32,7 +35,12 @@ class FileReferencesTest {
   @ParameterizedTest
   @MethodSource("references")
   void everyKeyHasARowAndEveryRowAKey(String page, Class<?> type) throws IOException {
-    List<String> rows = Manual.firstColumn(page, "key");
+    List<String> rows = new ArrayList<>(Manual.firstColumn(page, "key"));
+    if (type == SiteConfig.class) { // it links to the coordinator's rows for these groups
+      Manual.firstColumn("reference/coordinator-file.md", "key").stream()
+          .filter(key -> key.matches("admin\\.(https|sign-on)\\..*"))
+          .forEach(rows::add);
+    }
     List<String> keys = keys("", type).toList();
     assertThat(keys).as("keys without a row").filteredOn(key -> !rows.contains(key)).isEmpty();
     assertThat(rows).doesNotHaveDuplicates().isSubsetOf(keys);
@@ -49,6 +57,14 @@ class FileReferencesTest {
       String stated = row.replaceFirst("(.*)\\.(.*)` \\| (.*)", "$1: {$2: $3}");
       assertThat(read(example + stated, type)).as(stated).isEqualTo(read(example, type));
     }
+  }
+
+  @Test
+  void theDocumentedSizesOfModelsAreThoseOfASiteWithoutAPolicy() throws IOException {
+    assertThat(Files.readString(Manual.DOCS.resolve("reference/site-file.md")))
+        .contains(
+            "| `policy.max-model-bytes` | " + (SitePolicy.DEFAULT.maxModelBytes() >> 30) + " GiB",
+            "| `policy.max-base-bytes` | " + (SitePolicy.DEFAULT.maxBaseBytes() >> 30) + " GiB");
   }
 
   private static Object read(String yaml, Class<?> type) {
