@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 
 /**
  * The Hugging Face hub, read with the variables and the cache of {@code huggingface_hub}. Threads
- * and processes may fetch at the same time. See docs/reference/hub.md.
+ * and processes may fetch at the same time. See docs/reference/pretrained.md.
  */
 public final class Hub {
   private static final String NAME_PART = "\\w([\\w.-]{0,94}\\w)?";
