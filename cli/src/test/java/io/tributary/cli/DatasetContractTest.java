@@ -1,5 +1,6 @@
 package io.tributary.cli;
 
+import static java.util.Collections.nCopies;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
@@ -20,6 +21,8 @@ import io.tributary.simulation.run.RunListener;
 import io.tributary.simulation.run.RunOutcome;
 import io.tributary.simulation.run.Scenario;
 import io.tributary.simulation.run.ScenarioRun;
+import io.tributary.simulation.virtual.ImageRecords;
+import io.tributary.simulation.virtual.SimulatedRecords;
 import io.tributary.simulation.virtual.SimulationOptions;
 import io.tributary.simulation.virtual.TextRecords;
 import io.tributary.training.Evaluation;
@@ -42,6 +45,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.aggregator.ArgumentsAccessor;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -305,6 +310,61 @@ class DatasetContractTest {
       dealt.add(labelsBySite(prepare(kind, kind.scenario(here, partition), "")));
     }
     assertThat(dealt.get(1)).isEqualTo(dealt.get(0));
+  }
+
+  /** Each row has three classes or sets of classes, and two ways to write each. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '/',
+      quoteCharacter = '~',
+      textBlock =
+          """
+          TEXTS_WITH_LABEL_SETS / 'a'   / 'a'   / 'a;b'      / 'b, A'     / 'c'   / 'c'
+          TEXTS_WITH_LABEL_SETS / ['a'] / ['a'] / ['a', 'b'] / ['b', 'a'] / []    / []
+          IMAGES                / a     / A     / b          / B          / c     / c
+          """)
+  void aPartitionDealsByTheJobsClassesHoweverTheyAreWrittenButABegunRunKeepsItsSites(
+      ArgumentsAccessor row) throws IOException {
+    DataKind kind = row.get(0, DataKind.class);
+    kind.write(here);
+    boolean images = kind == DataKind.IMAGES;
+    String line = images ? "p%d,%1$d.bmp,%s\n" : "{'who': 'p%d', 'text': 'no %1$d', 'label': %s}\n";
+    Path parts = Files.createDirectory(directory.resolve("parts"));
+    for (int first : List.of(0, 30)) {
+      StringBuilder lines = new StringBuilder(images ? "who,file,label\n" : "");
+      for (int n = first; n < first + 30; n++) {
+        lines.append(line.formatted(n, row.getString(1 + n % 6)).replace('\'', '"'));
+        if (images) {
+          ImageSites.draw(parts.resolve(n + ".bmp"), 7 * n);
+        }
+      }
+      here.write("parts/" + first + (images ? ".csv" : ".jsonl"), lines.toString());
+    }
+    Scenario scenario = kind.scenario(here, "labels:1").data(parts);
+
+    SimulationOptions today = prepare(kind, scenario, "");
+    Dataset all = Datasets.of(today.job(), ((SimulatedRecords) today.data()).all());
+    List<Long> records = all.identities().boxed().toList();
+    assertThat(DataKind.sites(today).values())
+        .map(
+            site ->
+                Datasets.of(today.job(), site)
+                    .identities()
+                    .mapToObj(record -> records.indexOf(record) % 6 / 2)
+                    .toList())
+        .containsExactlyInAnyOrder(nCopies(20, 0), nCopies(20, 1), nCopies(20, 2));
+
+    Scenario skewed = kind.scenario(here, "dirichlet:0.1").data(parts);
+    SimulationOptions earlier =
+        Kinds.with(
+            prepare(kind, skewed, ""),
+            "data",
+            today.data() instanceof TextRecords texts
+                ? new TextRecords(texts.parts(), false)
+                : new ImageRecords(((ImageRecords) today.data()).parts()));
+    assertThat(DataKind.begin(earlier).get("format").asInt()).isEqualTo(1);
+    assertThat(labelsBySite(prepare(kind, skewed, ""))).isEqualTo(labelsBySite(earlier));
+    assertThat(warnings).anyMatch(warning -> warning.contains("keeps its sites"));
   }
 
   /** {@link RecordedDataTest} shows that the sites of format 1 are those of the release. */

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.util.List;
 import java.util.SortedMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -20,7 +21,19 @@ import org.jspecify.annotations.NullMarked;
  *     by-file}
  */
 @NullMarked
-public record ImageRecords(SortedMap<String, SiteImages> parts) implements SimulatedRecords {
+public record ImageRecords(SortedMap<String, SiteImages> parts, boolean dealsByTargets)
+    implements SimulatedRecords {
+
+  /** Images whose run is not known yet. */
+  public ImageRecords(SortedMap<String, SiteImages> parts) {
+    this(parts, false);
+  }
+
+  @Override
+  public ImageRecords forRun(JobSpec job, Partition partition, Path out, Consumer<String> warnings)
+      throws IOException {
+    return new ImageRecords(parts, needsTargets(job, partition, out, warnings));
+  }
 
   @Override
   public SiteData all() {
@@ -46,7 +59,8 @@ public record ImageRecords(SortedMap<String, SiteImages> parts) implements Simul
   @Override
   public Parcel pack(List<SourceText> files) {
     parts.keySet().forEach(name -> files.add(new SourceText(name, new byte[0])));
-    return new Parcel(Parcel.Form.IMAGES, digest() + ".images", null, null);
+    Parcel.Form form = dealsByTargets ? Parcel.Form.IMAGES_BY_TARGETS : Parcel.Form.IMAGES;
+    return new Parcel(form, digest() + ".images", null, null);
   }
 
   @Override

@@ -39,7 +39,7 @@ final class OutDirectory {
   private static final String IDENTITY = "simulation.json";
   private static final int FIRST_FORMAT = 1;
 
-  /** Only runs that deal texts by tenths have it, so earlier releases still resume all others. */
+  /** Only runs that deal by targets have it, so earlier releases still resume all others. */
   private static final int FORMAT = 2;
 
   private static final String TEXTS = "texts";
@@ -94,11 +94,18 @@ final class OutDirectory {
   }
 
   /** A new run of a study follows those that have begun, or its table would mix two partitions. */
-  static boolean hasFirstFormat(Path out) throws IOException {
+  static boolean hasFirstFormat(Path out, JobSpec job, String dataDigest) throws IOException {
     if (Files.exists(out.resolve(IDENTITY))) {
       return read(out.resolve(IDENTITY)).path("format").asInt() == FIRST_FORMAT;
     }
-    return anyOfStudy(out, OutDirectory::dealtEachNumberAsAClass);
+    JsonNode objective = Json.MAPPER.readTree(job.toJson()).path("objective");
+    return anyOfStudy(
+        out,
+        run ->
+            run.path("format").asInt() == FIRST_FORMAT
+                && run.path(TEXTS).asText().equals(dataDigest)
+                && run.at("/job/objective").equals(objective)
+                && Partition.parse(run.path("--partition").asText()).skewsClasses());
   }
 
   /**
@@ -137,14 +144,6 @@ final class OutDirectory {
     return false;
   }
 
-  private static boolean dealtEachNumberAsAClass(JsonNode run) {
-    return run.path("format").asInt() == FIRST_FORMAT
-        && run.at("/job/objective").asText().equals("regression")
-        && run.at("/job/model").hasNonNull("base")
-        && !run.at("/job/model/base").hasNonNull("vision")
-        && Partition.parse(run.path("--partition").asText()).skewsClasses();
-  }
-
   static OptionalInt contextLength(Path out) throws IOException {
     Path file = out.resolve(IDENTITY);
     return Files.exists(file)
@@ -154,7 +153,7 @@ final class OutDirectory {
 
   private static ObjectNode identity(SimulationOptions options) throws IOException {
     ObjectNode identity = Json.MAPPER.createObjectNode();
-    identity.put("format", options.data().dealsTextsByTenths() ? FORMAT : FIRST_FORMAT);
+    identity.put("format", options.data().dealsByTargets() ? FORMAT : FIRST_FORMAT);
     identity.put("--sites", options.sites());
     identity.put("--partition", options.partition().toString());
     identity.put("--dropout", options.dropout());

@@ -33,8 +33,9 @@ record Parcel(
   enum Form {
     RUNNING_TEXT,
     TEXTS,
-    TEXTS_BY_TENTHS,
+    TEXTS_BY_TARGETS,
     IMAGES,
+    IMAGES_BY_TARGETS,
     TABLE
   }
 
@@ -44,19 +45,19 @@ record Parcel(
       case RUNNING_TEXT ->
           new SimulatedData.Texts(
               names.stream().map(name -> new SourceText(name, next.get())).toList());
-      case TEXTS, TEXTS_BY_TENTHS -> {
+      case TEXTS, TEXTS_BY_TARGETS -> {
         SortedMap<String, TextDataset> texts = new TreeMap<>();
         for (String name : names) {
           texts.put(name, TextDatasets.deserialize(next.get()));
         }
-        yield new TextRecords(texts, form == Form.TEXTS_BY_TENTHS);
+        yield new TextRecords(texts, form == Form.TEXTS_BY_TARGETS);
       }
-      case IMAGES -> {
+      case IMAGES, IMAGES_BY_TARGETS -> {
         Path into = Files.createDirectories(scratch.resolve("images"));
         Iterator<SiteImages> unpacked = SiteImages.unpack(shared.resolve(source), into).iterator();
         SortedMap<String, SiteImages> images = new TreeMap<>();
         names.forEach(name -> images.put(name, unpacked.next()));
-        yield new ImageRecords(images);
+        yield new ImageRecords(images, form == Form.IMAGES_BY_TARGETS);
       }
       case TABLE -> {
         Path last = null;

@@ -90,10 +90,8 @@ public interface SimulatedData {
   /** What sizes count, for people. */
   String unit();
 
-  /**
-   * Whether it is texts that are dealt by the tenths of a number, which format 1 of a run lacks.
-   */
-  default boolean dealsTextsByTenths() {
+  /** Whether it is dealt by what the job learns from its labels, which format 1 of a run lacks. */
+  default boolean dealsByTargets() {
     return false;
   }
 

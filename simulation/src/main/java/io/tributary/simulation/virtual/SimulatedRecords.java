@@ -6,10 +6,14 @@ import io.tributary.client.train.internal.data.Dataset;
 import io.tributary.client.train.internal.data.Datasets;
 import io.tributary.client.train.internal.data.LabelClass;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Objective;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.usage.Require;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -18,7 +22,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 
@@ -39,7 +45,42 @@ public interface SimulatedRecords extends SimulatedData {
 
   /** Sorts some of all records into the classes of a partition. */
   default List<LabelClass> classes(JobSpec job, Dataset all, IntStream records) {
-    return all.classes(records, warning -> {});
+    return dealsByTargets() ? all.classesOfTargets(records) : all.classes(records, warning -> {});
+  }
+
+  /**
+   * Whether the run in {@code out} must deal by targets. Earlier releases made a class of each
+   * label as it is written. That stays where it gives the same classes, and in a run that they
+   * began.
+   */
+  default boolean needsTargets(
+      JobSpec job, Partition partition, Path out, Consumer<String> warnings) throws IOException {
+    if (!partition.skewsClasses()
+        || !EnumSet.of(Objective.CLASSIFICATION, Objective.MULTI_LABEL, Objective.REGRESSION)
+            .contains(job.objective())) {
+      return false;
+    }
+    Dataset all = Datasets.of(job, all());
+    if (members(classes(job, all, IntStream.range(0, all.count())))
+        .equals(members(all.classesOfTargets(IntStream.range(0, all.count()))))) {
+      return dealsByTargets();
+    }
+    boolean earlier = OutDirectory.hasFirstFormat(out, job, digest());
+    if (earlier) {
+      warnings.accept(
+          "the run in %s keeps its sites, which an earlier release dealt by other classes, so their labels may hardly differ: with another --out, %s deals by %s"
+              .formatted(
+                  out,
+                  partition,
+                  job.objective() == Objective.REGRESSION
+                      ? "the tenths of the label"
+                      : "the job's classes"));
+    }
+    return !earlier;
+  }
+
+  private static Set<List<Integer>> members(List<LabelClass> classes) {
+    return classes.stream().map(LabelClass::records).collect(Collectors.toSet());
   }
 
   @Override

@@ -6,7 +6,6 @@ import io.tributary.client.data.TextDatasets;
 import io.tributary.client.train.internal.data.Dataset;
 import io.tributary.client.train.internal.data.LabelClass;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.Objective;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.usage.Require;
 import java.io.IOException;
@@ -27,25 +26,13 @@ import java.util.stream.IntStream;
  *
  * @param parts the texts of each file, folder or value of a site column: the sites of {@code
  *     by-file}
- * @param dealsTextsByTenths whether the labels are numbers that are dealt by their tenths. Else
- *     each label is a class
  */
-public record TextRecords(SortedMap<String, TextDataset> parts, boolean dealsTextsByTenths)
+public record TextRecords(SortedMap<String, TextDataset> parts, boolean dealsByTargets)
     implements SimulatedRecords {
-  /** Earlier releases made a class of each number, and a run that they began keeps its sites. */
   @Override
   public TextRecords forRun(JobSpec job, Partition partition, Path out, Consumer<String> warnings)
       throws IOException {
-    if (job.objective() != Objective.REGRESSION || !partition.skewsClasses()) {
-      return this;
-    }
-    boolean earlier = OutDirectory.hasFirstFormat(out);
-    if (earlier) {
-      warnings.accept(
-          "the run in %s keeps its sites, for which each number was a class, so they may hardly differ: with another --out, %s deals by the tenths of the label"
-              .formatted(out, partition));
-    }
-    return new TextRecords(parts, !earlier);
+    return new TextRecords(parts, needsTargets(job, partition, out, warnings));
   }
 
   @Override
@@ -78,7 +65,7 @@ public record TextRecords(SortedMap<String, TextDataset> parts, boolean dealsTex
 
   @Override
   public List<LabelClass> classes(JobSpec job, Dataset all, IntStream records) {
-    if (dealsTextsByTenths) {
+    if (dealsByTargets) {
       return SimulatedRecords.super.classes(job, all, records);
     }
     List<String> partOf = new ArrayList<>();
@@ -99,14 +86,14 @@ public record TextRecords(SortedMap<String, TextDataset> parts, boolean dealsTex
             .formatted(sites, groups));
     Require.that(
         classes > 1 || !partition.skewsClasses(),
-        "--partition %s deals by class, but these texts are all of one: name a column of classes by --label, or choose iid or quantity:A"
+        "--partition %s deals by class, but these texts are all of one: name a column of classes by --label, give texts without classes as several files, or choose iid or quantity:A"
             .formatted(partition));
   }
 
   @Override
   public Parcel pack(List<SourceText> files) throws IOException {
     files.addAll(serialized());
-    Parcel.Form form = dealsTextsByTenths ? Parcel.Form.TEXTS_BY_TENTHS : Parcel.Form.TEXTS;
+    Parcel.Form form = dealsByTargets ? Parcel.Form.TEXTS_BY_TARGETS : Parcel.Form.TEXTS;
     return new Parcel(form, "", null, null);
   }
 

@@ -37,7 +37,7 @@ class ParcelTest {
               directory);
       assertThat(arrived).hasSameClassAs(sent);
       assertThat(arrived.digest()).isEqualTo(sent.digest());
-      assertThat(arrived.dealsTextsByTenths()).isEqualTo(sent.dealsTextsByTenths());
+      assertThat(arrived.dealsByTargets()).isEqualTo(sent.dealsByTargets());
     }
   }
 }

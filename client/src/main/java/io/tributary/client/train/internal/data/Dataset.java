@@ -2,6 +2,8 @@ package io.tributary.client.train.internal.data;
 
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.cells.LabelCells;
+import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.internal.files.DataProblems;
 import io.tributary.client.targets.Misfits;
 import io.tributary.client.train.PrivateData;
@@ -91,6 +93,34 @@ public abstract class Dataset {
     return job.objective() == Objective.REGRESSION
         ? LabelClass.ofTenths(records, label)
         : LabelClass.ofLabels(records, label);
+  }
+
+  /**
+   * Sorts texts or images by what the job learns from their labels, however these are written: a
+   * class, a set of classes, or the tenth of a number.
+   */
+  public final List<LabelClass> classesOfTargets(IntStream records) {
+    List<String> names = job.data().classes();
+    if (names == null) {
+      return classes(records, warning -> {});
+    }
+    Vocabulary known = Vocabulary.ofValues(names);
+    LabelCells cells = new LabelCells(names);
+    return LabelClass.ofLabels(
+        records,
+        record -> {
+          List<String> own =
+              labels(record, cells).stream()
+                  .map(label -> known.contains(label) ? names.get(known.indexOf(label)) : label)
+                  .distinct()
+                  .sorted()
+                  .toList();
+          return own.isEmpty() ? "(no label)" : LabelCells.join(own);
+        });
+  }
+
+  List<String> labels(int record, LabelCells cells) {
+    return cells.split(Objects.toString(label(record), ""));
   }
 
   /** Returns hashes of the records, which are equal for equal records of two data sets. */

@@ -1,11 +1,13 @@
 package io.tributary.client.train.internal.data;
 
 import io.tributary.client.data.DataProblem;
+import io.tributary.client.data.Markup;
 import io.tributary.client.data.Records;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TextCopies;
 import io.tributary.client.data.TextDatasets;
 import io.tributary.client.data.TokenizedTexts;
+import io.tributary.client.data.cells.LabelCells;
 import io.tributary.client.data.internal.files.DataProblems;
 import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.TaskRefusedException;
@@ -41,6 +43,12 @@ abstract class TextData extends SequenceData {
   @Override
   public @Nullable String label(int record) {
     return data.texts().label(record);
+  }
+
+  @Override
+  List<String> labels(int record, LabelCells cells) {
+    Markup markup = data.texts().annotated(record).markup();
+    return markup.kind() == Markup.Kind.LABELS ? markup.labels() : super.labels(record, cells);
   }
 
   @Override
