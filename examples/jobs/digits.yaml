@@ -1,4 +1,4 @@
-# McMahan's CNN on the MNIST digits: docs/reference/data.md has the command.
+# McMahan's CNN on the MNIST digits: docs/reference/images.md has the command.
 name: digits
 rounds: 6
 data:
