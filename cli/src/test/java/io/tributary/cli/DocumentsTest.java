@@ -25,7 +25,7 @@ class DocumentsTest {
 
   @Test
   void everyCrashMomentHasItsRecovery() throws IOException {
-    String recovery = Files.readString(DOCS.resolve("reference/recovery.md"));
+    String recovery = Files.readString(DOCS.resolve("design/durability.md"));
     for (CrashMoment moment : CrashMoment.values()) {
       assertThat(recovery.lines().filter(line -> line.startsWith("| " + moment + " |")))
           .as("row of %s", moment)
