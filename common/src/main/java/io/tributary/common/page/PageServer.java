@@ -37,8 +37,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The live page of a coordinator or a client, with its metrics, health and routes: HTTP on
- * loopback, and HTTPS for other machines if that is configured. docs/reference/administration.md
- * lists the paths.
+ * loopback, and HTTPS for other machines if that is configured. docs/reference/page.md describes
+ * the sign-in.
  *
  * <pre>
  * HOME/page-port   where it listens on loopback
