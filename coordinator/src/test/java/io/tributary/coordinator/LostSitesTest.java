@@ -10,6 +10,7 @@ import io.tributary.common.audit.EventCommand;
 import io.tributary.common.base.NewDefault;
 import io.tributary.common.base.StatedTimes;
 import io.tributary.common.base.Submission;
+import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
@@ -84,6 +85,7 @@ class LostSitesTest {
     boolean undecided;
     int minQuorum;
     int pinnedCohort;
+    boolean limitsSteps;
 
     Site(String name, List<String> capabilities, String decline) {
       this.decline = decline;
@@ -124,6 +126,9 @@ class LostSitesTest {
             undecided ? UNDECIDED : job.round().quorum() < minQuorum ? "least-cohort" : decline;
         if (pinnedCohort > 0 && job.round().cohort() != pinnedCohort) {
           why = "policy.jobs";
+        }
+        if (limitsSteps && TunedDefaults.spreadsPasses(job)) {
+          why = "a task takes 900 steps here but this site's policy.max-steps-per-task is 20";
         }
         listener.control(
             connection,
@@ -601,6 +606,28 @@ class LostSitesTest {
     assertThat(west.trainings()).isOne();
     assertThat(now(core.jobs().show("tuned")).notes().get(0))
         .contains("local.site-steps.min-passes", "older release at west.");
+  }
+
+  @Test
+  void aJobTakesEarlierDefaultsIfASitesPolicyAllowsOnlyThose() throws IOException {
+    serve("north", "west");
+    List<Site> sites = connectAll("north", "west");
+    sites.get(1).limitsSteps = true;
+    Submission job = fineTune("");
+    timer.advance(1_000);
+    assertThat(now(core.jobs().spec("tuned"))).isEqualTo(job.fallbacks().get(0));
+    assertThat(sites).extracting(Site::trainings).containsOnly(1L);
+    assertThat(now(core.jobs().show("tuned")).notes().get(0))
+        .contains("local.site-steps.min-passes", "a site's policy declines");
+  }
+
+  @Test
+  void aPolicyThatDeclinesEveryChoiceCostsNoDefault() throws IOException {
+    serve("north", "south", "west");
+    connectAll("north", "south", "west").get(2).decline = "policy.jobs";
+    Submission job = fineTune("");
+    timer.advance(1_000);
+    assertThat(now(core.jobs().spec("tuned"))).isEqualTo(job.job());
   }
 
   @Test

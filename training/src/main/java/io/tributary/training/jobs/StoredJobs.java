@@ -14,6 +14,7 @@ import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.pretrained.BaseImport;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -121,10 +122,20 @@ public final class StoredJobs {
     return new Submission(
         today,
         Stream.of(Release.values())
-            .flatMap(
-                release -> without(release.unknownToSites(), stated.get(), base, today).stream())
+            .flatMap(release -> Stream.of(release.unknownToSites(), forPolicies(release)))
+            .flatMap(leftOut -> without(leftOut, stated.get(), base, today).stream())
             .toList(),
         stated.get().openKeys());
+  }
+
+  /**
+   * A site's policy may have been written for the very job that a release made of the file. But
+   * every fallback must still fit the job's initial weights.
+   */
+  private static Set<NewDefault> forPolicies(Release release) {
+    Set<NewDefault> leftOut = EnumSet.copyOf(release.laterDefaults());
+    leftOut.remove(NewDefault.SETTINGS_OF_INITIAL_WEIGHTS);
+    return leftOut;
   }
 
   private static Optional<UnresolvedJob> stated(Path file, JobSpec today) {

@@ -79,7 +79,7 @@ final class OpenCohort {
                     : preferred(others.subList(1, others.size()), draft, answers, poll));
   }
 
-  private static int willing(Map<String, SiteCheck> answers) {
+  static int willing(Map<String, SiteCheck> answers) {
     return (int) answers.values().stream().filter(OpenCohort::mayAccept).count();
   }
 

@@ -26,14 +26,15 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives a queued job the newest defaults that all its sites know, and its {@link OpenCohort}. A job
- * cannot change once sites have been asked, so it stays queued while a site that it would wait for
- * may be older. Confined to the owner's thread.
+ * Gives a queued job the newest defaults that all its sites know and allow, and its {@link
+ * OpenCohort}. A job cannot change once sites have been asked, so it stays queued while a site that
+ * it would wait for may be older. Confined to the owner's thread.
  */
 final class SharedDefaults {
   private static final Logger LOG = LoggerFactory.getLogger(SharedDefaults.class);
@@ -42,6 +43,10 @@ final class SharedDefaults {
   private static final long RECONNECT_MILLIS = 30_000;
 
   private static final int MAX_NAMED = 5;
+
+  /** The keys of a site's policy that a new default can violate, as all releases name them. */
+  private static final Pattern LIMITS =
+      Pattern.compile("policy\\.(jobs|max-bytes|max-steps-per-task)");
 
   private record Wait(
       Countdown notice,
@@ -124,7 +129,8 @@ final class SharedDefaults {
     boolean over = wait.gathering().isOver();
     List.of(wait.notice(), wait.gathering(), wait.reconnecting(), wait.grace())
         .forEach(Countdown::reset);
-    return over && !wasPolled; // an open cohort gathers its connected sites in any case
+    // An open cohort gathers its connected sites in any case.
+    return over && !(wasPolled && stored.of(row).takesAllSites());
   }
 
   /** Returns a queued job as it is to run; empty while it must wait. */
@@ -140,12 +146,15 @@ final class SharedDefaults {
       return Optional.empty();
     }
     Optional<JobSpec> found =
-        submission.takesAllSites() ? polled(row, submission) : Optional.of(choice(submission));
+        row.spec().model().base() != null
+            ? polled(row, submission)
+            : Optional.of(choice(submission));
     if (found.isEmpty()) {
       return Optional.empty();
     }
     Submission settled = submission.settledAs(found.get().round());
-    JobSpec chosen = knownToAll(settled);
+    List<JobSpec> known = allKnownToAll(settled);
+    JobSpec chosen = known.contains(found.get()) ? found.get() : known.get(0);
     if (!chosen.equals(row.spec())) {
       ledger.replaceJob(row.runId(), chosen);
     }
@@ -159,7 +168,10 @@ final class SharedDefaults {
   private Optional<JobSpec> polled(JobRow row, Submission submission) {
     CompletableFuture<JobSpec> answer = polls.get(row.runId());
     if (answer == null) {
-      answer = openCohort(submission).settle(knownToAll(submission), poll);
+      Map<JobSpec, CompletableFuture<SortedMap<String, SiteCheck>>> asked = new HashMap<>();
+      answer =
+          mostAllowed(
+              submission, allKnownToAll(submission), job -> asked.computeIfAbsent(job, poll));
       polls.put(row.runId(), answer);
       if (!answer.isDone()) {
         ledger.setJobState(row.runId(), JobState.QUEUED, "asks its sites");
@@ -170,6 +182,39 @@ final class SharedDefaults {
     return answer.isDone() ? Optional.of(answer.join()) : Optional.empty();
   }
 
+  /** Returns the first choice, unless a policy declines it and more sites accept a later one. */
+  private CompletableFuture<JobSpec> mostAllowed(
+      Submission submission,
+      List<JobSpec> choices,
+      Function<JobSpec, CompletableFuture<SortedMap<String, SiteCheck>>> ask) {
+    CompletableFuture<JobSpec> first =
+        submission.takesAllSites()
+            ? openCohort(submission).settle(choices.get(0), ask)
+            : CompletableFuture.completedFuture(choices.get(0));
+    if (choices.size() == 1) {
+      return first;
+    }
+    return first
+        .thenCompose(ask)
+        .thenCompose(
+            answers -> {
+              if (answers.values().stream().noneMatch(SharedDefaults::namesALimit)) {
+                return first;
+              }
+              CompletableFuture<JobSpec> later =
+                  mostAllowed(submission, choices.subList(1, choices.size()), ask);
+              return later
+                  .thenCompose(ask)
+                  .thenCompose(
+                      again ->
+                          OpenCohort.willing(again) > OpenCohort.willing(answers) ? later : first);
+            });
+  }
+
+  private static boolean namesALimit(SiteCheck answer) {
+    return answer.refusal() != null && LIMITS.matcher(answer.refusal()).find();
+  }
+
   private OpenCohort openCohort(Submission submission) {
     List<SiteName> sites = sites(submission.job());
     int connected = (int) sites.stream().filter(membership::isConnected).count();
@@ -177,14 +222,18 @@ final class SharedDefaults {
   }
 
   private void noteFallback(JobRow row, Submission submission, JobSpec chosen) {
+    String cause =
+        chosen.equals(knownToAll(submission))
+            ? "of an older release at %s. For today's defaults, upgrade there, or name only the other sites under `sites`."
+                .formatted(
+                    names(
+                        sites(chosen).stream()
+                            .filter(site -> firstKnown(site, submission) > 0)
+                            .toList()))
+            : "a site's policy declines newer ones. `tributary job check` names the site and its reason.";
     String note =
-        "The job takes earlier defaults for %s, because of an older release at %s. For today's defaults, upgrade there, or name only the other sites under `sites`."
-            .formatted(
-                String.join(", ", submission.changedKeys(chosen)),
-                names(
-                    sites(chosen).stream()
-                        .filter(site -> firstKnown(site, submission) > 0)
-                        .toList()));
+        "The job takes earlier defaults for %s, because %s"
+            .formatted(String.join(", ", submission.changedKeys(chosen)), cause);
     stored.keepNote(row, note);
     LOG.warn("job={} {}", row.name(), note);
   }
@@ -206,6 +255,12 @@ final class SharedDefaults {
                     .mapToInt(site -> firstKnown(site, submission))
                     .max()
                     .orElse(0));
+  }
+
+  /** That job, and the fallbacks after it. */
+  private List<JobSpec> allKnownToAll(Submission submission) {
+    JobSpec first = knownToAll(submission);
+    return submission.choices().stream().dropWhile(job -> !job.equals(first)).toList();
   }
 
   /** A site that can do none of them has no say, and neither has one that was never here. */
