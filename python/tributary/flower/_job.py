@@ -97,10 +97,9 @@ def _max_abs(job: Config) -> float:
     rules, update = job["round"], job.get("update", {})
     sites = math.ceil(rules["cohort"] * positive("round.over-selection", rules.get("over-selection", 1), (int, float)))
     masked = job.get("privacy", {}).get("masked")
-    weight = positive("update.max-weight", update.get("max-weight", 2**20))
+    weight = positive("update.max-weight", update.get("max-weight", 2**16 if masked else 2**20))
     if not masked:
         widest = 2.0 ** (62 - 20 - math.ceil(math.log2(sites * weight)))
         return min(widest, 2.0**15) if update.get("encoding") == "float16" else widest
-    weight = 2**16 if weight == 2**20 else weight
     bits = 48 - 4 - int(2 * sites * 576).bit_length() - math.ceil(math.log2(sites * weight))
     return min(2.0**bits, _MASKED_MAX_ABS)  # under masks, range costs precision

@@ -14,6 +14,7 @@ import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.TaskJobs;
 import io.tributary.common.model.FeedForwardRules;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.InitialWeights;
@@ -276,8 +277,11 @@ class FineTuningDefaultsTest {
   void fallbacksSurviveTheWireACloneAndARestartButChangeNoStatedKey() throws IOException {
     Path file = here.directory().resolve("job.yaml");
     Submission open = StoredJobs.withFallbacks(file, job("", CLASSES));
-    JobSpec oldest = open.choices().get(open.fallbacks().size());
-    assertThat(oldest.model().head().poolsDirectly()).isFalse();
+    JobSpec oldest =
+        open.fallbacks().stream()
+            .filter(job -> !job.model().head().poolsDirectly())
+            .findFirst()
+            .orElseThrow();
     assertThat(oldest.local().epochs()).isOne();
     assertThat(KnownFallbacks.of(open.job())).isEqualTo(open);
     assertThat(JobChanges.apply(open, List.of(), Map.of("round.quorum", "1")).openKeys())
@@ -289,6 +293,36 @@ class FineTuningDefaultsTest {
         .contains(Kinds.with(oldest, "rounds", 7));
     assertThat(StoredJobs.withFallbacks(file, job("pooling: mean", CLASSES)).choices())
         .allMatch(job -> job.model().head().poolsDirectly());
+  }
+
+  @Test
+  void theLastReleasesJobIsAFallbackForPoliciesThatWereWrittenForIt() throws IOException {
+    JobSpec released = job("", CLASSES + ", " + DEFAULTS_OF_D3DFAFFE);
+    assertThat(StoredJobs.withFallbacks(here.directory().resolve("job.yaml"), job("", CLASSES)))
+        .extracting(Submission::fallbacks)
+        .matches(fallbacks -> fallbacks.contains(released));
+  }
+
+  @Test
+  void aMaskedJobKeepsAStatedWeightThatEqualsTheDefault() throws IOException {
+    String table =
+        "{name: a, rounds: 1, model: {preset: gpt-tiny}, local: {learning-rate: 1, steps: 1}, round: {cohort: 3}, privacy: {masked: true}%s}";
+    String weight = ", update: {max-weight: 1048576}";
+    JobSpec unstated = JobSpec.fromYaml(table.formatted(""));
+    JobSpec stated = JobSpec.fromYaml(table.formatted(weight));
+    assertThat(unstated.update().maxWeight()).isEqualTo(65_536);
+    assertThat(
+            List.of(
+                stated,
+                JobSpec.fromJson(stated.toJson()),
+                job("", CLASSES + ", privacy: {masked: true}" + weight),
+                JobChanges.apply(unstated, List.of(), Map.of("update.max-weight", "1048576"))))
+        .extracting(job -> job.update().maxWeight())
+        .containsOnly(1_048_575L);
+    assertThat(TaskJobs.continuing(unstated.toJson(), stated))
+        .as("the job that an earlier release has stored for the same file")
+        .isEqualTo(unstated);
+    assertThat(TaskJobs.continuing(stated.toJson(), stated)).isEqualTo(stated);
   }
 
   @Test

@@ -1,7 +1,7 @@
 package io.tributary.common.base;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.tributary.common.algorithm.UpdateRules;
+import io.tributary.common.algorithm.internal.StatedWeight;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import org.jspecify.annotations.NullMarked;
@@ -25,13 +25,12 @@ final class FullWeights {
     if (!job.masksUpdates() || stated.path("update").hasNonNull("max-weight")) {
       return unbounded;
     }
-    // Weights and precision share the bits of a masked value. A masked job takes the plain default
-    // of max-weight as unstated, so we stay below it.
+    // Weights and precision share the bits of a masked value.
     int spareBits = Math.max(0, job.maskFormat().scaleBits() - MIN_MASKED_SCALE_BITS);
     long maxWeight =
         (long)
             Math.min(
-                UpdateRules.DEFAULT.maxWeight() - 1.0,
+                (double) StatedWeight.STORED,
                 Math.scalb(job.update().maxWeight().doubleValue(), spareBits));
     return unbounded.withUpdate(Kinds.with(job.update(), "max-weight", maxWeight));
   }

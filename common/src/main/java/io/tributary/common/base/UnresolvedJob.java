@@ -3,6 +3,7 @@ package io.tributary.common.base;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.algorithm.LocalTraining;
+import io.tributary.common.algorithm.internal.StatedWeight;
 import io.tributary.common.config.ClosestName;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
@@ -301,6 +302,7 @@ public final class UnresolvedJob {
     } else if (answers != null && !answers.equals(classes)) {
       orderClasses(group(job, "data"), answers);
     }
+    StatedWeight.mark(job);
     fillRound(group(job, "round"), job.path("privacy").path("masked").asBoolean(), sites);
     ObjectNode local = group(job, "local");
     if (leavesStepsOpen() && solvesHead) {

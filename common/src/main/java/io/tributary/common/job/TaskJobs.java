@@ -3,6 +3,8 @@ package io.tributary.common.job;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.algorithm.AggregationRules;
+import io.tributary.common.algorithm.UpdateRules;
+import io.tributary.common.algorithm.internal.StatedWeight;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.ReadAs;
@@ -60,8 +62,10 @@ public final class TaskJobs {
 
     @Override
     public boolean completeYaml(JsonNode stated) {
-      boolean marked = !hasAllDefaults(stated) && Timeout.mark(stated.path("round"), key -> true);
-      return complete(stated) || marked;
+      boolean written = !hasAllDefaults(stated);
+      boolean markedTime = written && Timeout.mark(stated.path("round"), key -> true);
+      boolean markedWeight = written && StatedWeight.mark(stated);
+      return complete(stated) || markedTime || markedWeight;
     }
 
     /**
@@ -116,7 +120,7 @@ public final class TaskJobs {
    */
   public static JobSpec continuing(byte[] stored, JobSpec stated) {
     JobSpec begun = JobSpec.fromJson(stored);
-    JobSpec job = withTimeoutsOf(begun, stated);
+    JobSpec job = withWeightOf(begun, withTimeoutsOf(begun, stated));
     if (job.analysis() != null) { // its model names the format in which it began
       return begun.analysis() == null ? job : Kinds.with(job, "model", begun.model());
     }
@@ -126,6 +130,16 @@ public final class TaskJobs {
     Map<String, Object> usual = Kinds.parameters(AggregationRules.DEFAULT.rule());
     Map<String, Object> asked = Kinds.parameters(job.aggregation().rule());
     return withOldDefaults(job, bound -> !usual.get(bound).equals(asked.get(bound)));
+  }
+
+  /** Earlier releases lowered the weight that {@link StatedWeight} keeps. */
+  private static JobSpec withWeightOf(JobSpec begun, JobSpec job) {
+    if (!job.masksUpdates() || job.update().maxWeight() != StatedWeight.STORED) {
+      return job;
+    }
+    JobSpec lowered =
+        job.withUpdate(Kinds.with(job.update(), "max-weight", UpdateRules.DEFAULT.maxWeight()));
+    return lowered.update().equals(begun.update()) ? lowered : job;
   }
 
   /** A coordinator stores a stated time without its {@link Timeout} mark. */

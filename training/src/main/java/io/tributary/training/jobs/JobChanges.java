@@ -2,6 +2,7 @@ package io.tributary.training.jobs;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.common.algorithm.internal.StatedWeight;
 import io.tributary.common.base.Submission;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.base.UnresolvedJob;
@@ -59,6 +60,9 @@ public final class JobChanges {
     change(tree, "--set", set);
     Timeout.mark(
         tree.path("round"), key -> set.containsKey("round") || set.containsKey("round." + key));
+    if (set.containsKey("update") || set.containsKey("update.max-weight")) {
+      StatedWeight.mark(tree);
+    }
     if (TunedDefaults.followsData(job)) {
       yieldDefaults(tree, set.keySet(), keepMayBeDefault);
     }
