@@ -27,13 +27,27 @@ import picocli.CommandLine.Model.CommandSpec;
  */
 @Command(
     name = "tributary",
-    description = "Federated learning for the JVM: train together, keep the data at home.",
+    description =
+        "Tributary lets several sites fine-tune a pretrained model together, train other models and analyse tables, while each site keeps its records.",
     mixinStandardHelpOptions = true,
     versionProvider = Version.class,
-    footer = {"", "From another machine: tributary --coordinator HOST job list (also site, audit)"},
-    synopsisSubcommandLabel = "<noun> <verb>")
+    commandListHeading = "",
+    footer = {
+      "",
+      "Examples:",
+      "  tributary demo",
+      "  tributary job new --from reviews.csv --out job.yaml",
+      "  tributary simulate --job job.yaml --data reviews.csv --sites 3 --out run",
+      "  tributary predict --model run --data new.csv",
+      "",
+      "Every command has its own --help. From another machine, write",
+      "`tributary --coordinator HOST job list`, and likewise for site and audit.",
+      "For contributors, a checkout or the whole archive also has the commands",
+      "bench and simulate-faults."
+    },
+    synopsisSubcommandLabel = "COMMAND [ARGUMENTS]")
 public final class Main {
-  /** As {@code --help} lists them. */
+  /** Each also needs a place in {@link HelpGroups}. */
   private static final List<String> NOUNS =
       List.of(
           "certs coordinator client job site log audit privacy evaluate predict generate model demo simulate sweep reproduce doctor completion help prepare"
@@ -121,6 +135,7 @@ public final class Main {
         commandLine,
         (known ? List.of(arguments[0]) : NOUNS).stream().<Class<?>>map(Main::command).toList(),
         List.of(arguments));
+    HelpGroups.addTo(commandLine);
     return explaining(commandLine);
   }
 

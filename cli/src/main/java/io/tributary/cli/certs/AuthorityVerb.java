@@ -28,7 +28,8 @@ abstract class AuthorityVerb extends Verb {
   @Option(
       names = "--dir",
       defaultValue = "pki",
-      description = "The directory that `certs init` made. Default: ${DEFAULT-VALUE}.")
+      description =
+          "The directory for the federation's certificates and keys. Default: ${DEFAULT-VALUE}.")
   Path directory;
 
   /** With the usual lives, and the root's key in the directory, where these are null. */

@@ -48,7 +48,7 @@ import picocli.CommandLine.Parameters;
 /** {@code tributary client}: one site. */
 @Command(
     name = "client",
-    description = "Join a federation, run a site, see what would leave it, approve jobs.")
+    description = "At a site: join a federation, check and approve jobs, and train.")
 final class ClientCommand extends Noun {
   ClientCommand() {
     super(

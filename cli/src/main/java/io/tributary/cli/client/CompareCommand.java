@@ -32,7 +32,7 @@ import picocli.CommandLine.Parameters;
 final class CompareCommand extends SiteQuestion {
   @Parameters(
       paramLabel = "JOB",
-      description = "The name of a job whose finished model this site has, or its run.")
+      description = "The name of a job whose finished model this site has, or its run id.")
   private String name = "";
 
   @Option(

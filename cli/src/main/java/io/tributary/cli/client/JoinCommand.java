@@ -131,7 +131,7 @@ public final class JoinCommand extends Verb {
         description = "Install a systemd unit for this user, and start that.")
     private boolean service;
 
-    @Option(names = "--until-done", description = "End with the first job.")
+    @Option(names = "--until-done", description = "Exit when the first job has ended.")
     private boolean untilDone;
   }
 

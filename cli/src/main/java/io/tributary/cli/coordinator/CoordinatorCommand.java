@@ -40,7 +40,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** {@code tributary coordinator}: the server. */
-@Command(name = "coordinator", description = "Run the coordinator.")
+@Command(name = "coordinator", description = "Run and back up the server that sites connect to.")
 final class CoordinatorCommand extends Noun {
   CoordinatorCommand() {
     super(

@@ -56,7 +56,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "doctor",
     description = {
-      "Show Java, numerical backend, device, threads, memory, TLS, and which engine can use which GPU.",
+      "Check this machine, a connection, or whether a job fits.",
+      "Without options: show Java, numerical backend, device, threads, memory, TLS, and which engine can use which GPU.",
       "With --connect, --config or --dir: check a connection and certificates instead.",
       "With --job: tell what a job with model.from needs, and whether it fits this machine."
     },

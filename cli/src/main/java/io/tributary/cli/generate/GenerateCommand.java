@@ -84,10 +84,12 @@ final class GenerateCommand extends Verb {
   @Option(
       names = "--max-tokens",
       description =
-          "Most tokens to generate. Default: " + DEFAULT_LENGTH + ", unless --max-bytes is given.")
+          "The maximum number of tokens. Default: "
+              + DEFAULT_LENGTH
+              + ", unless --max-bytes is given.")
   private Integer maxTokens;
 
-  @Option(names = "--max-bytes", description = "Most bytes to generate.")
+  @Option(names = "--max-bytes", description = "The maximum number of bytes.")
   private Integer maxBytes;
 
   @Option(

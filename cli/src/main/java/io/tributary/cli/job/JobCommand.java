@@ -49,7 +49,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code tributary job}: asks a coordinator about its jobs. */
-@Command(name = "job", description = "Submit, monitor and control a coordinator's jobs.")
+@Command(name = "job", description = "Draft a job from your data; submit, watch and control jobs.")
 final class JobCommand extends Noun {
   JobCommand() {
     super(

@@ -60,7 +60,7 @@ public final class LogOrigin {
     @Option(
         names = "--file",
         paramLabel = "X.tlog",
-        description = "A site's log, or an exported one. Needs --ca.")
+        description = "Only for verify and show: a site's log, or an exported one. Needs --ca.")
     private Path file;
   }
 

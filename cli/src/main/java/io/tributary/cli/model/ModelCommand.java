@@ -25,7 +25,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code tributary model}: models as they lie on disk. No verb of it needs a connection. */
-@Command(name = "model", description = "Import, export, inspect and compare models.")
+@Command(name = "model", description = "Export, import, inspect and compare models.")
 final class ModelCommand extends Noun {
   ModelCommand() {
     super(

@@ -57,8 +57,8 @@ final class ModelExportCommand extends Verb {
       names = "--format",
       required = true,
       description =
-          "peft (the LoRA adapter of a job with model.from), safetensors (BERT, GPT-2, Llama), gguf (Llama, Qwen), dl4j (LSTM), onnx"
-              + " (tables, images) or xgboost (boosted trees).")
+          "peft (the LoRA adapter of a job with model.from), safetensors (a whole Hugging Face model), gguf (Llama, Qwen), dl4j (LSTM), onnx"
+              + " (tables, and images from scratch) or xgboost (boosted trees).")
   private ModelExport.Format format;
 
   @Option(
@@ -67,7 +67,7 @@ final class ModelExportCommand extends Verb {
       description = "The directory or file to make; never overwritten.")
   private Path out;
 
-  @Option(names = "--type", description = "f32 or f16. Default: ${DEFAULT-VALUE}.")
+  @Option(names = "--type", description = "f32 or f16. Default: f32.")
   private WeightType type = WeightType.F32;
 
   @Option(

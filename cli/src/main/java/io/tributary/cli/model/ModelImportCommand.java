@@ -30,10 +30,10 @@ import picocli.CommandLine.Option;
 @Command(
     name = "import",
     description = {
-      "Make a model directory from pretrained weights.",
+      "Make a model directory from pretrained weights. A job with model.from needs no import.",
       "It keeps a Hugging Face model (BERT, DistilBERT, RoBERTa, XLM-R, GPT-2, Llama, Qwen) unchanged"
           + " as a base model, with its trained head. It also copies a model directory of"
-          + " Tributary's. See docs/reference/importing.md, also for ONNX files and --from."
+          + " Tributary's. For ONNX files and --from, see docs/reference/flat-import.md."
     },
     footer = {
       "",

@@ -62,8 +62,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "predict",
     description = {
-      "Predict for new rows, images or texts. This needs only the model directory.",
-      "The output is CSV: each input row, then prediction, probabilities and a note. Named entities are written as JSON Lines."
+      "Predict for new rows, images or texts.",
+      "This needs only the model directory. The output is CSV: each input row, then prediction, probabilities and a note. Named entities are written as JSON Lines."
     },
     footer = {
       "",

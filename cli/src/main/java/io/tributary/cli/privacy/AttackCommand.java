@@ -154,13 +154,13 @@ final class AttackCommand extends Verb {
   @Option(
       names = "--factor",
       description =
-          "Poisoning: a malicious client multiplies its update by this. Default: ${DEFAULT-VALUE}.")
+          "Poisoning: a malicious site multiplies its update by this. Default: ${DEFAULT-VALUE}.")
   private double factor = -10;
 
   @Option(
       names = "--weight",
       description =
-          "Poisoning: the number of examples that a malicious client claims. Default: the most that the job allows.")
+          "Poisoning: the number of examples that a malicious site claims. Default: the most that the job allows.")
   private long weight;
 
   @Option(

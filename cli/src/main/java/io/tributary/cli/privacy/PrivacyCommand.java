@@ -31,8 +31,7 @@ import picocli.CommandLine.Option;
 /** {@code tributary privacy}, and {@code client budget}: the accountant at hand. */
 @Command(
     name = "privacy",
-    description =
-        "Differential privacy: plan epsilon and noise, attack simulated jobs, audit the noise, test what a model repeats.")
+    description = "Plan a privacy budget, and test what updates and models reveal.")
 public final class PrivacyCommand extends Noun {
   PrivacyCommand() {
     super(Plan.class, AttackCommand.class, Audit.class, RecallCommand.class);

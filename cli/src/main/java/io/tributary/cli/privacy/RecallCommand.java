@@ -66,7 +66,8 @@ final class RecallCommand extends Verb {
   @Parameters(
       arity = "0..1",
       paramLabel = "JOB",
-      description = "The name of a job that this site has finished, or its run. It needs --config.")
+      description =
+          "The name of a job that this site has finished, or its run id. It needs the site's file as --config.")
   private @Nullable String name;
 
   @Option(names = "--job", description = "The job's YAML file, if the site has not kept the job.")

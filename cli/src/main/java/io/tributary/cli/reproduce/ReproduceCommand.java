@@ -33,7 +33,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "reproduce",
     description = {
-      "Reproduce a published table by simulation, and print the paper's figures beside ours. The"
+      "Reproduce a published table by simulation.",
+      "It prints the paper's figures beside ours. The"
           + " exit code is 1 if one of ours misses the wanted range.",
       "If interrupted, run it again to resume. See docs/reference/reproduced.md."
     },

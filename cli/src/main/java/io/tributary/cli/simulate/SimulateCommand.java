@@ -41,10 +41,16 @@ import picocli.CommandLine.ScopeType;
 /** {@code tributary simulate}: many virtual sites in one process, for researchers. */
 @Command(
     name = "simulate",
+    customSynopsis = {
+      "tributary simulate --job=FILE [OPTIONS]",
+      "       tributary simulate --next-of=FOLDER [OPTIONS]",
+      "       tributary simulate partition --job=FILE [OPTIONS]"
+    },
+    commandListHeading = "%nCommands:%n",
     description = {
-      "Simulate a job with virtual sites in one process. It runs the real coordinator and training code, without a network.",
-      "The same job, seed, sites and data give the same model as a real federation, whatever the"
-          + " number of workers. See docs/reference/simulation.md."
+      "Run a job on this machine, with virtual sites.",
+      "It runs the real coordinator and training code, without a network. The model does not"
+          + " depend on the number of workers. See docs/reference/simulation.md."
     },
     footer = {
       "",
@@ -75,7 +81,11 @@ public final class SimulateCommand extends Verb {
   /** If a table is a query, these choose the query and the jar of its driver. */
   private static final Set<String> OF_QUERIES = Set.of("--data", "--test", "--config");
 
-  @Option(names = "--job", scope = ScopeType.INHERIT, description = "The job's YAML file.")
+  @Option(
+      names = "--job",
+      paramLabel = "FILE",
+      scope = ScopeType.INHERIT,
+      description = "The job's YAML file.")
   private Path job;
 
   @Option(
@@ -99,7 +109,7 @@ public final class SimulateCommand extends Verb {
       names = "--sites",
       scope = ScopeType.INHERIT,
       description =
-          "The number of virtual sites. Without it, each file or folder in a directory of texts is a site."
+          "The number of virtual sites. Without it, each file or folder in a directory of texts or images is a site."
               + " A table needs it, except with --site-column or --partition by-file.")
   private Integer sites;
 
@@ -121,7 +131,7 @@ public final class SimulateCommand extends Verb {
       paramLabel = "COLUMN",
       scope = ScopeType.INHERIT,
       description =
-          "The column of the texts' labels. Default: the job's data.label.name, or label.")
+          "For texts, or a table of images: the column of the labels. Default: the job's data.label.name, or label.")
   private String labelColumn;
 
   @Option(
@@ -190,7 +200,7 @@ public final class SimulateCommand extends Verb {
           "How the data is split among sites: "
               + Partition.KINDS
               + ". See docs/reference/simulation.md."
-              + " Default: iid, or by-file for texts without --sites.")
+              + " Default: iid, or by-file for texts and images without --sites.")
   private String partition;
 
   @Option(
@@ -217,7 +227,7 @@ public final class SimulateCommand extends Verb {
   @Option(names = "--rounds", description = "The number of rounds. Default: the job's.")
   private Integer rounds;
 
-  @Option(names = "--cohort", description = "Clients per round. Default: see below.")
+  @Option(names = "--cohort", description = "Sites per round. Default: see below.")
   private Integer cohort;
 
   @Option(names = "--quorum", description = "Minimum updates per round. Default: see below.")
@@ -227,8 +237,8 @@ public final class SimulateCommand extends Verb {
       names = "--data",
       scope = ScopeType.INHERIT,
       description =
-          "A table, images or texts: a file or a directory. Texts are plain, CSV or JSON Lines,"
-              + " or lie in folders by label. Default: three plays by speaking role.")
+          "Texts, conversations, images or a table: a file or a directory. Texts are plain, CSV or JSON Lines,"
+              + " or lie in folders by label. Default for a language model: three plays by speaking role.")
   private Path data;
 
   @Option(
@@ -255,7 +265,7 @@ public final class SimulateCommand extends Verb {
   @Option(
       names = "--out",
       description =
-          "A new directory for ledger, model, report.html, rounds.csv and rounds.jsonl. Run the same command again to resume. Default: a temporary one, deleted at the"
+          "A new directory for the model, report.html, rounds.csv and rounds.jsonl. Run the same command again to resume. Default: a temporary one, deleted at the"
               + " end.")
   private Path out;
 
@@ -308,9 +318,9 @@ public final class SimulateCommand extends Verb {
               paramLabel = "FILE.html",
               fallbackValue = "partition.html",
               description =
-                  "Write a chart and the whole table, also as Markdown and CSV. Default: ${FALLBACK-VALUE}.")
+                  "Write a chart and the whole table, also as Markdown and CSV. Without a name, the file is ${FALLBACK-VALUE}.")
           Path plot,
-      @Option(names = "--force", description = "Replace these files.") boolean force,
+      @Option(names = "--force", description = "Replace the files of --plot.") boolean force,
       @Mixin TableOptions written)
       throws IOException {
     Usage.require(job != null, "--job is missing: name the job's file");

@@ -23,7 +23,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /** {@code tributary site}: who may take part, whether a coordinator runs on this machine or not. */
-@Command(name = "site", description = "See the sites of a coordinator, eject and readmit them.")
+@Command(name = "site", description = "At the coordinator: list, eject and readmit sites.")
 final class SiteCommand extends Noun {
   SiteCommand() {
     super(ListAll.class, Eject.class, Readmit.class);

@@ -39,7 +39,8 @@ import picocli.CommandLine.Unmatched;
 @Command(
     name = "sweep",
     description = {
-      "Run a grid search by simulation, with several seeds. Prints each setting's mean and standard deviation, writes a plot, and prints the best setting as a job.",
+      "Run a grid search by simulation, with several seeds.",
+      "It prints each setting's mean and standard deviation, writes a plot, and prints the best setting as a job.",
       "If interrupted, run it again to resume. With more values or seeds it runs only the new ones. See"
           + " docs/reference/simulation.md."
     },

@@ -1,0 +1,56 @@
+package io.tributary.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.OptionSpec;
+
+class HelpGroupsTest {
+  @Test
+  void everyCommandStandsInOneGroupAndTheDemoComesFirst() {
+    CommandLine program = Main.commandLine("--help");
+    Map<String, List<String>> groups = groups(program, "(?m)^  ([a-z-]+)  ");
+    assertThat(groups.keySet()).startsWith("Try it", "Train", "Use a model", "Run a federation");
+    assertThat(groups.values().stream().flatMap(List::stream))
+        .startsWith("demo")
+        .containsExactlyInAnyOrderElementsOf(
+            Suggestions.visible(program).stream().map(CommandLine::getCommandName).toList());
+    assertThat(program.getUsageMessage().lines().limit(4))
+        .anyMatch(line -> line.contains("fine-tune"));
+  }
+
+  @Test
+  void everyFlagOfSimulateStandsInOneGroupAndTheJobComesFirst() {
+    CommandLine simulate = Main.commandLine("simulate").getSubcommands().get("simulate");
+    Map<String, List<String>> groups = groups(simulate, "(?m)^  (?:-\\w, | {4})(--[a-z-]+)");
+    groups.remove("Examples");
+    assertThat(groups.values().stream().flatMap(List::stream))
+        .startsWith("--job")
+        .containsExactlyInAnyOrderElementsOf(
+            simulate.getCommandSpec().options().stream()
+                .filter(option -> !option.hidden())
+                .map(OptionSpec::longestName)
+                .toList());
+    assertThat(groups.get("Other options")).containsExactlyInAnyOrder("--help", "--version");
+  }
+
+  /** What the printed help lists under each of its headings. */
+  private static Map<String, List<String>> groups(CommandLine command, String entry) {
+    Map<String, List<String>> groups = new LinkedHashMap<>();
+    List<String> names = new ArrayList<>();
+    for (String line : command.getUsageMessage(CommandLine.Help.Ansi.OFF).lines().toList()) {
+      if (line.matches("[A-Z][^:]*:")) {
+        names = new ArrayList<>();
+        groups.put(line.replace(":", ""), names);
+      }
+      names.addAll(Pattern.compile(entry).matcher(line).results().map(m -> m.group(1)).toList());
+    }
+    return groups;
+  }
+}
