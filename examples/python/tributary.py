@@ -772,6 +772,15 @@ def _row(record, own):
     return {**row, **{name: value for name, value in central.items() if name not in ("round", "updates", "dropped")}}
 
 
+def _full_row(record, own):
+    """Also names a test set's scores test_…, so that a script finds them whatever the job's evaluate.on is."""
+    row = _row(record, own)
+    if _held_out(record).get("reason") == "on the test data":
+        for name in [name for name in row if name not in ("round", "updates", "dropped", "training_loss")]:
+            row.setdefault(f"test_{name}", row[name])
+    return row
+
+
 def _line(row):
     return "  ".join(
         f"{name} {value:.4f}" if isinstance(value, float) else f"{name} {value}"
@@ -795,7 +804,7 @@ class Run:
     def __init__(self, records, own, digest, fetch):
         self.records, self.digest, self.model, self._fetch = records, digest, None, fetch
         self.statistics = [c for r in records for c in r.get("heldOut", {}).get("statistics", {}).get("columns", [])]
-        self.rounds = [_row(record, own) for record in records if record["outcome"] != "aborted"]
+        self.rounds = [_full_row(record, own) for record in records if record["outcome"] != "aborted"]
         self.by_site = [row for record in records for row in _site_rows(record, own)]
 
     @property
@@ -919,7 +928,7 @@ class Federation:
                 for tensor, values in zip(list(tensors), model.arrays(model.first).values()):
                     if not tensor["trainable"]:
                         raise Error(
-                            f"{tensor['name']} is frozen, and would be drawn anew: see tributary.save in docs/how-to/python.md"
+                            f"{tensor['name']} is frozen, and would be drawn anew: see tributary.save in docs/reference/python.md"
                         )
                     if (values == 1).all():
                         tensor["initial"] = "ones"
@@ -1481,7 +1490,7 @@ def simulate(job, sites=None, trainer=None, *, data=None, labels=None, out=None,
     out      a directory for report, rounds and model. After a kill the same call goes on.
     options  those of `tributary simulate`: partition="dirichlet:0.3", dropout=0.1, cohort=10, seed=1, workers=2.
 
-    These keywords take your own functions (docs/how-to/new-algorithm.md):
+    These keywords take your own functions (docs/reference/python.md#server-functions):
     select(sites)                 returns the sites that train this round. Each has name, examples and loss.
     on_updates(updates)           sees each site's update: site, examples, loss, vector, arrays.
     aggregate(updates)            returns the one update that they become.

@@ -241,7 +241,7 @@ class Server:
     def _tell(self, seed: int, context: Context, record: dict[str, Any], columns: dict[str, Any]) -> None:
         if observer := self._functions.get("on_round"):
             self._reader.look()
-            observer.run(seed, context, {**_core._row(record, self._reader.own), **columns})
+            observer.run(seed, context, {**_core._full_row(record, self._reader.own), **columns})
 
     def _read(self, name: object) -> Vector:
         return np.fromfile(self._directory / f"{name}.f32", "<f4")

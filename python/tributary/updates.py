@@ -1,4 +1,4 @@
-"""What the functions of a simulation's server are given: docs/how-to/new-algorithm.md."""
+"""What the functions of a simulation's server are given: docs/how-to/paper.md."""
 
 from __future__ import annotations
 
