@@ -63,7 +63,7 @@ class Case(unittest.TestCase):
 
 class Simulated(Case):
     def test_the_guide_goes_from_data_to_its_table_its_plot_and_mlflow(self) -> None:
-        code, table = re.findall(r"(?s)```\w*\n(.*?)```", (ROOT / "docs/how-to/paper.md").read_text())
+        code, table = re.findall(r"(?s)```\w*\n(.*?)```", (ROOT / "docs/how-to/paper.md").read_text())[:2]
         names: dict[str, Any] = {}
         exec(code, names)  # noqa: S102 - the project's own page
         study, mlflow = names["study"], self.mlflow()
@@ -78,6 +78,19 @@ class Simulated(Case):
         parent = tributary.log_to_mlflow(study, "paper")
         children = mlflow.search_runs(experiment_names=["paper"], filter_string=f"tags.mlflow.parentRunId = '{parent}'")
         assert_allclose(children.groupby("params.setting")["metrics.test_accuracy"].mean()[frame.index], frame["mean"])
+
+    def test_the_guide_keeps_the_best_round_also_without_evaluate(self) -> None:
+        code = re.findall(r"(?s)```python\n(.*?)```", (ROOT / "docs/how-to/paper.md").read_text())[0]
+        changes = {'"evaluate": {"on": "held-out"}': '"keep": "best"', '"rounds": 20': '"rounds": 3'}
+        for old, new in {**changes, '"random": {}, ': "", "seeds=3": "seeds=1"}.items():
+            self.assertIn(old, code)
+            code = code.replace(old, new)
+        names: dict[str, Any] = {}
+        exec(code, names)  # noqa: S102 - the project's own page
+        (run,) = names["study"].runs.values()
+        scores = names["Logistic"]().evaluate(run.model, (names["x_test"], names["y_test"]))
+        self.assertAlmostEqual(scores["loss"], min(run["test_loss"]), 5)
+        self.assertAlmostEqual(scores["accuracy"], names["study"].frame()["test_accuracy", "mean"].item())
 
     def test_selection_and_states_outlast_a_failure_and_the_test_set_names_the_best_round(self) -> None:
         order, seen = {1: "a", 2: "ab", 3: "b", 4: "abc"}, []
@@ -158,6 +171,7 @@ class Simulated(Case):
         inputs = transformers.AutoTokenizer.from_pretrained("bert")(list(texts), return_tensors="pt")
         loss = tuned(**inputs, labels=torch.tensor([label == "good" for label in labels]).long()).loss.item()
         self.assertAlmostEqual(run["loss"][-1], loss, delta=1e-3)
+        self.assertEqual(run["test_loss"], run["loss"])
 
 
 class Deployed(Case):

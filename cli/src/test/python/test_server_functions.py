@@ -73,7 +73,7 @@ class Case(unittest.TestCase):
 
 class Simulated(Case):
     def test_the_guide_s_example_is_short_and_learns(self) -> None:
-        code = re.findall(r"(?s)```python\n(.*?)```", (ROOT / "docs/how-to/new-algorithm.md").read_text())[0]
+        code = re.findall(r"(?s)```python\n(.*?)```", (ROOT / "docs/how-to/paper.md").read_text())[1]
         self.assertLessEqual(len(code.splitlines()), 20)
         self.addCleanup(os.chdir, os.getcwd())
         os.chdir(ROOT)

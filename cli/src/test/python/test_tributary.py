@@ -214,9 +214,9 @@ class Hard(Case):
 
 
 class Torch(Case):
-    def test_the_first_program_of_the_document_learns(self):
+    def test_the_trainer_of_the_document_learns(self):
         names = {}
-        exec(re.search(r"(?s)```python\n(.*?)```", (ROOT / "docs/how-to/python.md").read_text())[1], names)
+        exec(re.findall(r"(?s)```python\n(.*?)```", (ROOT / "docs/how-to/python.md").read_text())[1], names)
         self.assertGreater(names["run"]["accuracy"][-1], 0.85)
 
     def test_dropout_batch_norm_and_frozen_layers_repeat_with_any_workers(self):
