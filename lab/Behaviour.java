@@ -77,13 +77,16 @@ final class Behaviour {
   }
 
   /**
-   * The bytes in docs/reference/protocol.md, and what the wire sees of every message: numbers and
+   * The bytes in docs/design/protocol.md, and what the wire sees of every message: numbers and
    * types.
    */
   private void wire() throws Exception {
+    Path page = checkout.resolve("docs/design/protocol.md");
+    if (Files.notExists(page)) { // where the releases have it
+      page = checkout.resolve("docs/reference").resolve(page.getFileName());
+    }
     Matcher bytes =
-        Pattern.compile("(?m)^((?:[0-9a-f]{2} )+) +\\S")
-            .matcher(Files.readString(checkout.resolve("docs/reference/protocol.md")));
+        Pattern.compile("(?m)^((?:[0-9a-f]{2} )+) +\\S").matcher(Files.readString(page));
     StringBuilder hex = new StringBuilder();
     while (bytes.find()) {
       hex.append(bytes.group(1)).append('\n');

@@ -487,7 +487,7 @@ class Task:
 
 
 class _Pipes:
-    """A trainer's end of the process protocol (docs/reference/trainer-protocol.md)."""
+    """A trainer's end of the process protocol (docs/design/trainer-protocol.md)."""
 
     def __init__(self, incoming, outgoing, model, shares, heard=lambda *event: None):
         self.incoming, self.outgoing, self.model, self.shares, self.heard = incoming, outgoing, model, shares, heard

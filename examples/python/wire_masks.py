@@ -1,4 +1,4 @@
-"""Masked jobs for wire_site.py, as contributor and as member: the section of that name in docs/reference/protocol.md.
+"""Masked jobs for wire_site.py, as contributor and as member: the section of that name in docs/design/protocol.md.
 
 It needs the package cryptography. The names are the document's. Python's integers do not compute in constant time.
 """

@@ -1,7 +1,7 @@
 """Tributary's PyTorch engine: the steps of a task, on whatever device PyTorch can use.
 
 A site with `engine: pytorch` starts this process (docs/how-to/gpu.md). The site reads its data and draws the batches,
-as it does for its own engine, and sends them. The messages are in docs/reference/trainer-protocol.md.
+as it does for its own engine, and sends them. The messages are in docs/design/trainer-protocol.md.
 It needs nothing but PyTorch, and opens no connection.
 """
 import argparse

@@ -1,7 +1,7 @@
 """Computes pretrained models for Tributary with transformers and PEFT.
 
 Java reads the data, runs the optimizer, clips and adds noise. This process gives gradients and logits.
-The messages are in docs/reference/trainer-protocol.md.
+The messages are in docs/design/trainer-protocol.md.
 """
 
 from typing import Any

@@ -52,12 +52,24 @@ class LinksTest {
   }
 
   @Test
-  void theIndexLinksEveryPage() throws IOException {
-    Path index = Manual.DOCS.resolve("README.md");
+  void theThreeIndexesLinkEveryPage() throws IOException {
     List<Path> unlisted = new ArrayList<>(Manual.pages());
-    unlisted.remove(index);
-    links(index).forEach(link -> unlisted.remove(target(index, link)));
-    assertThat(unlisted).as("pages without a row in docs/README.md").isEmpty();
+    for (String part : List.of("", "reference", "design")) {
+      Path index = Manual.DOCS.resolve(part).resolve("README.md");
+      links(index).forEach(link -> unlisted.remove(target(index, link)));
+    }
+    assertThat(unlisted).as("pages that no index lists").isEmpty();
+  }
+
+  @Test
+  void noUsersPageNamesATestClassOrShowsAFileNameAsALink() throws IOException {
+    for (Path page : Manual.pages()) {
+      if (!page.startsWith(Manual.DOCS.resolve("design")) && !page.endsWith("architecture.md")) {
+        assertThat(prose(page))
+            .as("%s", page)
+            .doesNotContainPattern("\\b[A-Z]\\w+[a-z](Test|IT)\\b|\\[[\\w/-]+\\.md\\]");
+      }
+    }
   }
 
   private static List<String> links(Path page) throws IOException {

@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 
 /**
  * What a trainer's process says to the site: one line of JSON with exactly one of these keys, as
- * docs/reference/trainer-protocol.md has it. What stands in a message that exists is within bounds;
+ * docs/design/trainer-protocol.md has it. What stands in a message that exists is within bounds;
  * whether it fits the task is {@link ProcessTrainer}'s to check.
  *
  * @param hello its first line

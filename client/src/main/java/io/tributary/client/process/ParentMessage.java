@@ -15,7 +15,7 @@ import java.util.Map;
 
 /**
  * What the site says to a trainer's process: one line of JSON with exactly one key, as
- * docs/reference/trainer-protocol.md has it. Numbers that may exceed 2^53 never stand in it.
+ * docs/design/trainer-protocol.md has it. Numbers that may exceed 2^53 never stand in it.
  *
  * @param key what is said
  * @param value a record of this class, or an empty group

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A trainer in any language: a child process that reads and writes lines of JSON, and hands
- * parameters over in two files. docs/reference/trainer-protocol.md has every message.
+ * parameters over in two files. docs/design/trainer-protocol.md has every message.
  *
  * <pre>
  *   (none) ──► started ──► greeted ──► planned ──► training | evaluating ──► planned ...
@@ -424,11 +424,11 @@ public final class ProcessTrainer implements LocalTrainer {
                   control);
           if (site != null && site.noise() != null && !Boolean.TRUE.equals(said.noisy())) {
             throw new TaskRefusedException(
-                "its trainer does not add the noise of --partition noise:S, as docs/reference/trainer-protocol.md asks");
+                "its trainer does not add the noise of --partition noise:S, as docs/design/trainer-protocol.md asks");
           }
           if (job.correctsExternally() && !Boolean.TRUE.equals(said.corrects())) {
             throw new TaskRefusedException(
-                "algorithm.name is %s but this site's trainer does not correct its gradients: use a PyTorch trainer with the installed Python package, or see docs/reference/trainer-protocol.md"
+                "algorithm.name is %s but this site's trainer does not correct its gradients: use a PyTorch trainer with the installed Python package, or see docs/design/trainer-protocol.md"
                     .formatted(job.algorithmUsed().name()));
           }
           planned = job;

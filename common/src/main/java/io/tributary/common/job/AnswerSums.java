@@ -24,7 +24,7 @@ import java.util.stream.IntStream;
  *     both; then the words or texts that are right
  * @param sums of a regression, in scaled units: of the squared errors, the labels, the squared
  *     labels; on texts also of the answers and the squared answers
- * @param ranks of a classifier: its examples by their log-odds, as docs/reference/protocol.md has
+ * @param ranks of a classifier: its examples by their log-odds, as docs/design/protocol.md has
  *     them; empty from an older site
  */
 public record AnswerSums(List<Long> counts, List<BigDecimal> sums, List<Long> ranks) {

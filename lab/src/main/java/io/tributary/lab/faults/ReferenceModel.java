@@ -190,7 +190,7 @@ final class ReferenceModel {
     return CounterRandom.deriveSeed(before, value);
   }
 
-  /** The whole numbers of a masked update, by the formula of docs/reference/protocol.md. */
+  /** The whole numbers of a masked update, by the formula of docs/design/protocol.md. */
   long[] counted(SiteName site, int round, float[] delta) {
     CounterRandom dice =
         new CounterRandom(

@@ -42,7 +42,7 @@ final class RawSite implements AutoCloseable {
     this.out = socket.getOutputStream();
   }
 
-  /** Connects as docs/reference/protocol.md says; no hello yet. */
+  /** Connects as docs/design/protocol.md says; no hello yet. */
   static RawSite connect(int port, Path certificates, String protocol)
       throws IOException, GeneralSecurityException {
     TlsMaterial material = TlsMaterial.loadSite(certificates, Clock.systemUTC());

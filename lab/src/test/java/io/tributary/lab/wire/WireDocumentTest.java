@@ -51,12 +51,12 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What docs/reference/protocol.md forbids is answered as it says: each sent as bytes over a plain
+ * What docs/design/protocol.md forbids is answered as it says: each sent as bytes over a plain
  * socket.
  */
 @Timeout(300)
 class WireDocumentTest {
-  private static final Path DOCUMENT = Path.of("..", "docs", "reference/protocol.md");
+  private static final Path DOCUMENT = Path.of("..", "docs", "design/protocol.md");
   private static final Envelope HELLO =
       Envelope.newBuilder()
           .setHello(Hello.newBuilder().addProtocolVersions(1).setSiteName("raw"))

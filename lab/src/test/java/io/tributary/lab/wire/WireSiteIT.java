@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * docs/reference/protocol.md is enough to write a site: one in plain Python, written from it, works
+ * docs/design/protocol.md is enough to write a site: one in plain Python, written from it, works
  * beside a Java site over real TLS, and is killed at each moment of an upload without changing a
  * bit.
  */
