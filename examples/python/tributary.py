@@ -789,6 +789,15 @@ def _line(row):
     )
 
 
+def _duration(seconds: float) -> str:
+    """Whole seconds, in the units of the command line."""
+    whole = round(seconds)
+    if whole < 100:
+        return f"{whole} s"
+    sixtieths, large, small = (whole, "min", "s") if whole < 6000 else (round(whole / 60), "h", "min")
+    return f"{sixtieths // 60} {large}" + (f" {sixtieths % 60} {small}" if sixtieths % 60 else "")
+
+
 class Run:
     """What a job has done.
 
@@ -1338,7 +1347,7 @@ class _Simulation:
         if ended >= rounds:
             return "writing the results"
         seconds = (rounds - ended) * newest.get("wallSeconds", 0) if ended else 0
-        left = f", about {seconds:.0f} s left" if seconds >= 1 else ""
+        left = f", about {_duration(seconds)} left" if seconds >= 1 else ""
         return f"running round {ended + 1} of {rounds}{tasks}{left}"
 
     def show(self, over):
@@ -1357,7 +1366,7 @@ class _Simulation:
             if not last and time.monotonic() - spoke > (2 if live else 10):
                 text = self.progress()
                 if live:
-                    text += f" ({time.monotonic() - began:.0f} s so far)"
+                    text += f" ({_duration(time.monotonic() - began)} so far)"
                 elif text == told:
                     continue
                 spoke, told = time.monotonic(), text
@@ -1449,7 +1458,8 @@ class _Simulation:
             warnings.warn(text, stacklevel=4)
         if self.resumed:
             print(f"Rounds that {self.out} held already were not trained again.", file=sys.stderr)
-        for warning in re.findall(r"(?m)^(?:warning: |\S+ WARN +(?:Simulation|TaskHead|TrainedTokens) )(.*)", errors):
+        doubts = re.findall(r"(?m)^(?:warning: |\S+ WARN +(?:Simulation|TaskHead|TrainedTokens) )(.*)", errors)
+        for warning in dict.fromkeys(doubts):
             warnings.warn(warning, stacklevel=4)
         if refusals:
             warnings.warn(f"sites refused tasks, such as:{refusals}", stacklevel=4)
@@ -1472,9 +1482,24 @@ class _Simulation:
         if summary.get("testLoss") is not None and run.job.get("evaluate", {}).get("on") != "test":
             tested = _scores({"loss": summary["testLoss"], "scores": summary.get("testScores") or {}})
             run._kept().update({f"test_{name}": value for name, value in tested.items()})
-        if run.job.get("keep") == "best" and not self.quiet:
-            print(f"kept the model of round {0 if is_first else run._kept()['round']}, the best", flush=True)
+        if not self.quiet:
+            print("\n".join(_ending(run, 0 if is_first else run._kept()["round"], self.state_directory == self.out)), flush=True)
         return run
+
+
+def _ending(run: Run, kept_round: int, is_kept: bool) -> "list[str]":
+    """The last lines of a simulation: its result, the warnings on its training, and what to do next."""
+    rounds = run.summary["rounds"]
+    lines = [f"completed after {rounds} round{'' if rounds == 1 else 's'}"]
+    before, after = run.rounds[0].get("loss"), run._kept().get("loss")
+    is_noisy = run.job.get("privacy", {}).get("protect") == "record"  # then a loss of 0 is noise that was cut off
+    if rounds and None not in (before, after) and not (is_noisy and 0 in (before, after)):
+        lines[0] += f": loss {before:.4f} before, {after:.4f} after"
+    if run.job.get("keep") == "best":
+        lines.append(f"kept the model of round {kept_round}, the best")
+    lines += re.findall(r"(?m)^warning: .*", run.summary.get("remark") or "")
+    files = "`out` has report.html" if is_kept else "out= would also keep a report"
+    return [*lines, f"The Run has the model in .weights and the rounds in .frame(); {files}."]
 
 
 def simulate(job, sites=None, trainer=None, *, data=None, labels=None, out=None, quiet=False, **options):

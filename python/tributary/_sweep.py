@@ -118,7 +118,7 @@ def sweep(
             count = place * len(listed) + len(runs)
             if not quiet:
                 left = (time.monotonic() - began) / max(count, 1) * (len(calls) * len(listed) - count)
-                estimate = f" (about {left:.0f} s left)" if count else ""
+                estimate = f" (about {_core._duration(left)} left)" if count else ""
                 print(f"run {count + 1} of {len(calls) * len(listed)}: {name}, seed {seed}{estimate}", flush=True)
             own = {**call, **{key: _unused(key, call[key]) for key in _RULES if key in call}}
             try:

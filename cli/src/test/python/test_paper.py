@@ -304,7 +304,7 @@ class Parts(Case):
         mlflow, said = self.mlflow(), io.StringIO()
         with self.assertWarnsRegex(UserWarning, "round 0 was kept"), contextlib.redirect_stdout(said):
             run = tributary.simulate({"rounds": 1, "keep": "best"}, SITES, Counter, test=np.zeros(2), workers=1)
-        self.assertIn("kept the model of round 0", said.getvalue())
+        self.assertRegex(said.getvalue(), "completed after 1 round: loss .* after\\nkept the model of round 0")
         metrics = mlflow.get_run(tributary.log_to_mlflow(run, "best")).data.metrics
         self.assertEqual([metrics[name] for name in ("kept_round", "kept_loss", "loss")], [0, 0, 1])
 
@@ -340,6 +340,18 @@ class Parts(Case):
         Path("simulation.json").write_text('{"job": {"rounds": 5}}')
         simulation.records, simulation.done[0] = [{"round": 2, "outcome": "committed", "wallSeconds": 4}], 7
         self.assertEqual(simulation.progress(), "running round 3 of 5, 7 tasks done in all, about 12 s left")
+
+    def test_a_run_ends_with_its_result_its_warnings_and_what_to_do_next(self) -> None:
+        records = [
+            {"round": at, "outcome": "committed", "sites": [], "heldOut": {"loss": loss, "sites": []}}
+            for at, loss in enumerate((2.0, 0.5))
+        ]
+        run = _core.Run(records, {}, "digest", None)
+        run.job, run.summary = {}, {"rounds": 1, "remark": "A note.\nwarning: one\nwarning: two"}
+        *lines, last = _core._ending(run, 1, False)
+        self.assertEqual(lines, ["completed after 1 round: loss 2.0000 before, 0.5000 after", "warning: one", "warning: two"])
+        self.assertIn("out=", last)
+        self.assertEqual([_core._duration(each) for each in (12, 485, 7200)], ["12 s", "8 min 5 s", "2 h"])
 
     def test_ctrl_c_says_that_the_same_call_resumes(self) -> None:
         said = self.enterContext(contextlib.redirect_stderr(io.StringIO()))

@@ -5,6 +5,7 @@ import static io.tributary.common.config.UserErrorException.failed;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.DurableFiles;
+import io.tributary.common.time.Durations;
 import io.tributary.common.tls.CertificateFiles;
 import io.tributary.common.tls.SiteName;
 import java.io.IOException;
@@ -138,8 +139,8 @@ final class RegisterFiles {
         for (long waited = 0; lock.tryLock() == null; waited += LOCK_POLL_MILLIS) {
           if (waited > LOCK_WAIT_MILLIS) {
             throw failed(
-                "another process has held %s for %d ms: end it, and try again"
-                    .formatted(directory.resolve("lock"), LOCK_WAIT_MILLIS));
+                "another process has held %s for %s: end it, and try again"
+                    .formatted(directory.resolve("lock"), Durations.ofMillis(LOCK_WAIT_MILLIS)));
           }
           LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(LOCK_POLL_MILLIS));
         }

@@ -117,7 +117,9 @@ class ConsortiumIT extends ExampleFederation {
     for (Map.Entry<String, String> bad : causes.entrySet()) {
       JobView job = awaitEnd(bad.getKey());
       assertThat(job.state()).isEqualTo("failed");
-      assertThat(job.reason()).contains(bad.getValue()).doesNotContain(" ms"); // no wait ran out
+      assertThat(job.reason())
+          .contains(bad.getValue())
+          .doesNotContainPattern("within \\d"); // no wait ran out
     }
     assertThat(awaitEnd("absent").sites()).isEqualTo(SITES);
     assertThat(awaitEnd("labs-model").missingSites()).containsOnlyKeys("e", "f");

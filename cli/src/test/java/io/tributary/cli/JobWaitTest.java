@@ -22,14 +22,16 @@ class JobWaitTest extends ExampleFederation {
   }
 
   @Test
-  void waitingShowsEachRoundAndThenWhatJobShowPrints() throws Exception {
+  void waitingShowsEachRoundThenWhatJobShowPrintsAndLastTheResult() throws Exception {
     start("north", "south");
     assertThat(run(0, SUBMIT + " --wait"))
         .containsOnlyOnce("round 1 of 2:")
         .contains(
-            "round 2 of 2: committed, validation loss 0.",
-            "job patients: completed",
-            "all sites: ");
+            "round 2 of 2: committed, validation loss 0.", "job patients: completed", "all sites: ")
+        .containsPattern(
+            "job patients completed after 2 rounds\\Rvalidation loss .* before, .* after\\Rvalidation: right for")
+        .containsPattern(
+            "What next:\\R  tributary job fetch patients --out patients --config .*coordinator.yaml");
 
     run(0, "certs issue --dir ~pki --operator lead --out ~lead");
     JsonNode remote =
@@ -47,7 +49,8 @@ class JobWaitTest extends ExampleFederation {
     assertThat(run(2, SUBMIT + " --wait --timeout -1")).contains("--timeout is -1");
     assertThat(run(6, SUBMIT + " --wait --timeout 0")).contains("has not ended");
     run(0, "job pause patients" + HERE);
-    assertThat(run(5, "job wait patients" + HERE)).contains("paused");
+    assertThat(run(5, "job wait patients" + HERE))
+        .contains("paused", "job resume patients --wait --config");
     run(6, "job resume patients --wait --timeout 0" + HERE);
     run(0, "job stop patients" + HERE);
     assertThat(run(4, "job wait patients" + HERE)).contains("stopped");

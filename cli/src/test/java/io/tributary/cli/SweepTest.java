@@ -129,7 +129,9 @@ class SweepTest {
         .containsPattern("accuracy=0.7 .*1.0e-6} .* failed")
         .containsPattern("accuracy=0.7 .*8} +1 .* 1\\R")
         .containsPattern("accuracy=1 .*8} +over 2 .* 2\\R")
-        .contains("failed with seed 7", "# The best by rounds: evaluate.target-accuracy=0.7")
+        .contains(
+            "failed with seed 7", "The best setting by rounds is evaluate.target-accuracy=0.7")
+        .contains("What next:", "simulate --job " + directory.resolve("s/best/job.yaml"))
         .contains("--partition=shards:1 --data");
   }
 

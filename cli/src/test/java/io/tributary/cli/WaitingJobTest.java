@@ -47,6 +47,21 @@ class WaitingJobTest extends ExampleFederation {
     assertThat(report("left")).containsPattern("Round 0 of \\d+, suspended");
   }
 
+  @Test
+  void statisticsThatWereWaitedForHaveNoLossAtTheEndOrInTheMetrics() throws Exception {
+    federate("patients");
+    start("north", "south");
+    Files.writeString(
+        directory.resolve("ages.yaml"),
+        "{name: ages, objective: statistics, data: {columns: [age]}, round: {cohort: 2}}");
+    assertThat(run(0, "job submit --wait --job ~ages.yaml" + CONFIG))
+        .contains("job ages completed")
+        .doesNotContain("loss");
+    assertThat(page("/metrics"))
+        .contains("round_duration_seconds{")
+        .doesNotContain("held_out_loss{");
+  }
+
   private void assertWaitingForPeopleAndRunningForPrograms() throws Exception {
     await("job status --output json" + CONFIG, "\"state\":\"evaluating\"");
     assertThat(json("job list" + CONFIG).at("/0/state").asText()).isEqualTo("running");

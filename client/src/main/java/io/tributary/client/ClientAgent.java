@@ -21,6 +21,7 @@ import io.tributary.common.page.PageServer;
 import io.tributary.common.runtime.Daemons;
 import io.tributary.common.store.HomeLock;
 import io.tributary.common.store.Sha256;
+import io.tributary.common.time.Durations;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.tls.TlsMaterial;
 import io.tributary.common.wire.AuditedWire;
@@ -320,9 +321,9 @@ public final class ClientAgent implements AutoCloseable {
       return true;
     } catch (TimeoutException e) {
       LOG.warn(
-          "site={} the agent's thread did not answer within {} ms: leaving it behind",
+          "site={} the agent's thread did not answer within {}: leaving it behind",
           site,
-          options.cancelBoundMillis());
+          Durations.ofMillis(options.cancelBoundMillis()));
     } catch (ExecutionException e) {
       throw new IllegalStateException("an ending never fails", e);
     } catch (InterruptedException e) {

@@ -23,6 +23,7 @@ import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.CrashPoint;
+import io.tributary.common.time.Durations;
 import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.ChunkSet;
 import io.tributary.common.wire.ClientMessages;
@@ -406,7 +407,11 @@ public final class ClientCore {
 
   private void retry(String reason) {
     long millis = backoff.closedOrFailed(tasks.wasUseful());
-    LOG.warn("site={} not connected: {}; trying again in {} ms", setup.site(), reason, millis);
+    LOG.warn(
+        "site={} not connected: {}; trying again in {}",
+        setup.site(),
+        reason,
+        Durations.ofMillis(millis));
     nextAttempt = ports.timer().schedule(millis, () -> guarded(this::connect));
   }
 

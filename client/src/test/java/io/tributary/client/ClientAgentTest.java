@@ -257,7 +257,10 @@ final class ClientAgentTest {
         peer.expectAccepted(model);
         peer.cut();
         String line = log.await("trying again in ");
-        long millis = Long.parseLong(line.replaceAll(".*trying again in (\\d+) ms.*", "$1"));
+        long millis =
+            Math.round(
+                1_000
+                    * Double.parseDouble(line.replaceAll(".*trying again in ([\\d.]+) s.*", "$1")));
         assertThat(millis).isBetween(5L << i, 10L << i);
       }
     }

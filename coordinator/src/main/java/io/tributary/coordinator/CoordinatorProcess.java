@@ -4,6 +4,7 @@ import io.tributary.common.base.KnownFallbacks;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.time.Durations;
 import io.tributary.coordinator.internal.scheduling.FatalErrors;
 import io.tributary.coordinator.internal.scheduling.Membership;
 import io.tributary.coordinator.internal.scheduling.ServedJobs;
@@ -117,7 +118,7 @@ public final class CoordinatorProcess {
   private static void awaitQuietly(CountDownLatch ended) {
     try {
       if (!ended.await(SIGNAL_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)) {
-        LOG.warn("did not stop in order within {} ms", SIGNAL_TIMEOUT_MILLIS);
+        LOG.warn("did not stop in order within {}", Durations.ofMillis(SIGNAL_TIMEOUT_MILLIS));
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

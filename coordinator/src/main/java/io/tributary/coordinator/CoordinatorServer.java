@@ -14,6 +14,7 @@ import io.tributary.common.receipts.CertifiedVerifier;
 import io.tributary.common.receipts.Ed25519ReceiptSigner;
 import io.tributary.common.runtime.Daemons;
 import io.tributary.common.store.CrashPoint;
+import io.tributary.common.time.Durations;
 import io.tributary.common.tls.CertificateFiles;
 import io.tributary.common.tls.CertificateRole;
 import io.tributary.common.tls.TlsContexts;
@@ -336,7 +337,9 @@ public final class CoordinatorServer implements AutoCloseable {
         () -> {
           pool.shutdown(); // records and erasures that are under way are finished
           if (!pool.awaitTermination(STOP_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)) {
-            LOG.warn("disk work did not end within {} ms and is cut off", STOP_TIMEOUT_MILLIS);
+            LOG.warn(
+                "disk work did not end within {} and is cut off",
+                Durations.ofMillis(STOP_TIMEOUT_MILLIS));
             var unused = pool.shutdownNow(); // a fold, most likely: the next start repeats it
             var unusedEnded = pool.awaitTermination(STOP_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
           }
@@ -424,7 +427,7 @@ public final class CoordinatorServer implements AutoCloseable {
     try {
       var unused = core.idle().get(STOP_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
     } catch (TimeoutException e) {
-      LOG.warn("the jobs did not come to rest within {} ms", STOP_TIMEOUT_MILLIS);
+      LOG.warn("the jobs did not come to rest within {}", Durations.ofMillis(STOP_TIMEOUT_MILLIS));
     } catch (ExecutionException e) {
       LOG.debug("stopped after a failure that was reported already", e);
     } catch (InterruptedException e) {

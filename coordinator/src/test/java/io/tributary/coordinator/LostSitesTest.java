@@ -306,7 +306,7 @@ class LostSitesTest {
     assertThat(view("study").state()).isEqualTo("running");
     timer.advance(1_000);
     assertThat(view("study").state()).isEqualTo("failed");
-    assertThat(view("study").reason()).contains("within 600000 ms");
+    assertThat(view("study").reason()).contains("within 10 min");
   }
 
   @Test
@@ -341,7 +341,7 @@ class LostSitesTest {
         .filteredOn(line -> line.contains("waits for north"))
         .singleElement()
         .asString()
-        .contains("about 200 h 0 min left");
+        .contains("about 200 h left");
   }
 
   @Test

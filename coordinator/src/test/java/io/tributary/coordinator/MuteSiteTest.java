@@ -91,7 +91,7 @@ class MuteSiteTest {
     assertThat(records.get(0).heldOut().sites())
         .filteredOn(site -> site.site().equals("mute"))
         .singleElement()
-        .satisfies(site -> assertThat(site.reason()).startsWith("no progress for "));
+        .satisfies(site -> assertThat(site.reason()).startsWith("it made no progress for "));
     assertThat(records.subList(1, records.size()))
         .flatExtracting(RoundRecord::sites)
         .filteredOn(site -> site.site().equals("mute"))
@@ -100,8 +100,7 @@ class MuteSiteTest {
             site ->
                 assertThat(site.reason())
                     .isEqualTo(
-                        "still expected to answer when the round stopped waiting for sites that had stalled,"
-                            + " with 3 updates"));
+                        "it was still expected to answer when the round stopped waiting for stalled sites, and 3 of 4 updates had arrived"));
     return records;
   }
 

@@ -5,6 +5,7 @@ import io.tributary.cli.OutputFormat;
 import io.tributary.cli.Verb;
 import io.tributary.cli.job.DefaultCohort;
 import io.tributary.cli.job.NextSteps;
+import io.tributary.cli.job.RunEnding;
 import io.tributary.cli.options.ParentWatch;
 import io.tributary.cli.progress.Activity;
 import io.tributary.cli.progress.CtrlC;
@@ -20,6 +21,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.store.Json;
+import io.tributary.common.time.Durations;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.CoordinatorProcess;
 import io.tributary.coordinator.CoordinatorServer;
@@ -32,7 +34,6 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -167,14 +168,11 @@ final class CoordinatorCommand extends Noun {
                   NextSteps.word(config.toString()));
               return;
             }
-            printEnd(text, summary.get());
+            report.ifPresent(found -> text.printf("%s%n%n", found.text()));
+            printEnd(text, spelled.orElseThrow(), summary.get());
             if (spelled.orElseThrow().analysis() != null) {
-              report.ifPresent(found -> text.printf("%n%s%n", found.text()));
               NextSteps.afterAnalysis(text, summary.get(), config);
-              return;
-            }
-            printModel(text, summary.get());
-            if (!spelled.orElseThrow().asksStatistics()) {
+            } else if (!spelled.orElseThrow().asksStatistics()) {
               NextSteps.print(text, spelled.orElseThrow(), summary.get(), config);
             }
           });
@@ -193,29 +191,17 @@ final class CoordinatorCommand extends Noun {
                   .thenCombine(server.presence(), line::remote));
     }
 
-    private static void printEnd(PrintWriter out, JobSummary summary) {
-      out.printf(
-          Locale.ROOT,
-          "job %s %s%s after %d rounds and %.0f s%n",
-          summary.job(),
-          summary.outcome(),
-          summary.reason() == null ? "" : " (" + summary.reason() + ")",
-          summary.rounds(),
-          summary.seconds());
-    }
-
-    private static void printModel(PrintWriter out, JobSummary summary) {
-      if (summary.heldOutLossInitial() != null && summary.heldOutLossFinal() != null) {
-        out.printf(
-            Locale.ROOT,
-            "validation loss %.3f before, %.3f after (lower is better)%n",
-            summary.heldOutLossInitial(),
-            summary.heldOutLossFinal());
-      }
-      NextSteps.verdict(out, summary.scores(), summary.remark());
-      if (summary.modelDigest() != null) {
+    private static void printEnd(PrintWriter out, JobSpec job, JobSummary summary) {
+      if (summary.modelDigest() != null && job.analysis() == null) {
         out.printf("model %s%n", summary.modelDigest());
       }
+      out.println("The job ran for " + Durations.ofSeconds(summary.seconds()) + ".");
+      RunEnding ending = new RunEnding();
+      ending.outcome(summary.job(), summary.outcome(), summary.rounds(), summary.reason());
+      ending.scores(
+          job, summary.heldOutLossInitial(), summary.heldOutLossFinal(), summary.scores());
+      ending.remark(summary.remark());
+      ending.print(out);
     }
   }
 

@@ -138,7 +138,7 @@ abstract class Demo<R> {
       ManagedProcess coordinator = federation.startCoordinator();
       showPage(federation, coordinator);
       List<String> clients = startSites(federation);
-      RoundTable table = new RoundTable(out, unit, readJob(home.job()).objective());
+      RoundTable table = new RoundTable(out, unit, readJob(home.job()));
       table.header();
       LiveLine.show(JobLine.of(federation.admin(), home.sites().size()));
 

@@ -4,6 +4,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.common.store.Sha256;
+import io.tributary.common.time.Durations;
 import io.tributary.training.hub.Web;
 import java.io.EOFException;
 import java.io.IOException;
@@ -135,7 +136,7 @@ public final class FetchedFiles {
     try {
       process.getOutputStream().close();
       if (!process.waitFor(LONGEST_FETCH_SECONDS, TimeUnit.SECONDS)) {
-        throw failed(wanted, "it took more than " + LONGEST_FETCH_SECONDS + " s");
+        throw failed(wanted, "it took more than " + Durations.ofSeconds(LONGEST_FETCH_SECONDS));
       }
     } finally {
       process.descendants().forEach(ProcessHandle::destroyForcibly);

@@ -1,7 +1,8 @@
 package io.tributary.cli.demo;
 
-import io.tributary.common.job.Objective;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
+import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.coordinator.job.RoundRecord;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -15,7 +16,7 @@ final class RoundTable {
 
   private final PrintWriter out;
   private final String unit;
-  private final Objective objective;
+  private final JobSpec job;
   private int lastRound = -1;
   private int lastAttempt;
 
@@ -24,8 +25,8 @@ final class RoundTable {
    *
    * @param unit what a loss is per
    */
-  RoundTable(PrintWriter out, String unit, Objective objective) {
-    this.objective = objective;
+  RoundTable(PrintWriter out, String unit, JobSpec job) {
+    this.job = job;
     this.unit = unit;
     this.out = out;
   }
@@ -41,7 +42,7 @@ final class RoundTable {
         "MB up",
         "MB down",
         "seconds",
-        Scores.heads(objective),
+        ShownLoss.isNoisy(job) ? "" : Scores.heads(job.objective()),
         "dropped");
   }
 
@@ -64,7 +65,7 @@ final class RoundTable {
 
   private void record(RoundRecord record) {
     long folded = record.sites().stream().filter(site -> site.state().equals("folded")).count();
-    Double nats = record.heldOut() == null ? null : record.heldOut().loss();
+    Double nats = ShownLoss.of(job, record);
     line(
         "%5d  %7s  %7s%s  %7.1f  %7.1f  %7.1f%s  %s",
         record.round(),

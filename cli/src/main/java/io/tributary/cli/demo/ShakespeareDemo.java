@@ -11,6 +11,7 @@ import io.tributary.common.job.RoundRules;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.time.Durations;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.examples.shakespeare.RoleSites;
@@ -142,11 +143,11 @@ public final class ShakespeareDemo extends Demo<DemoResult> {
             .orElseThrow();
     say("");
     say(
-        "Validation loss on all sites' validation text: %s before, %s after %d rounds (%.0f s).",
+        "Validation loss on all sites' validation text: %s before, %s after %d rounds (%s).",
         loss(summary.heldOutLossInitial()),
         loss(summary.heldOutLossFinal()),
         summary.rounds(),
-        seconds);
+        Durations.ofSeconds(seconds));
     sayMasked(job, summary);
     if (options.masked && options.kept()) {
       say(

@@ -18,6 +18,7 @@ import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.runtime.ResidentMemory;
 import io.tributary.common.tensor.Layout;
+import io.tributary.common.time.Durations;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.JobSummary;
@@ -125,9 +126,9 @@ public final class SpamDemo extends Demo<SpamResult> {
           SortedMap<SiteName, SiteData> sites = encoded(prepared, columns);
           double seconds = (System.nanoTime() - began) / 1e9;
           say(
-              "Each mail is encoded once, in %.0f s; all runs train a linear head on these"
+              "Each mail is encoded once, in %s; all runs train a linear head on these"
                   + " numbers.",
-              seconds);
+              Durations.ofSeconds(seconds));
           JobSpec plain =
               table
                   .with(job.seed(), job.rounds(), job.round())
@@ -324,8 +325,12 @@ public final class SpamDemo extends Demo<SpamResult> {
     say("");
     say(
         "Macro-F1 (0 to 1, higher is better) on all sites' validation mails: %.3f before, %.3f after"
-            + " %d rounds (%.0f s, and %.0f s to judge).",
-        initialF1, finalF1, summary.rounds(), federationSeconds, seconds - federationSeconds);
+            + " %d rounds (%s, and %s to evaluate).",
+        initialF1,
+        finalF1,
+        summary.rounds(),
+        Durations.ofSeconds(federationSeconds),
+        Durations.ofSeconds(seconds - federationSeconds));
     Map<String, Double> alone = new LinkedHashMap<>();
     Double pooled = null;
     if (!options.noBaseline) {

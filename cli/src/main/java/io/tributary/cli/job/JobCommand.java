@@ -26,6 +26,7 @@ import io.tributary.coordinator.JobResult;
 import io.tributary.coordinator.JobSheet;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.views.JobResults;
+import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.DataCoverage;
 import io.tributary.coordinator.job.JobStatus;
@@ -79,7 +80,15 @@ final class JobCommand extends Noun {
 
     /** Prints where a job stands, and then its result or what qualifies its scores. */
     final int show(Object answer, JobStatus status, BiConsumer<PrintWriter, JobSpec> text) {
-      JobSpec spec = jobs().spec(status.job());
+      return show(answer, status, jobs().spec(status.job()), new RunEnding(), text);
+    }
+
+    private int show(
+        Object answer,
+        JobStatus status,
+        JobSpec spec,
+        RunEnding ending,
+        BiConsumer<PrintWriter, JobSpec> text) {
       boolean completed = ShownState.of(status.state()) == ShownState.COMPLETED;
       Optional<JobResult> result =
           completed
@@ -99,27 +108,27 @@ final class JobCommand extends Noun {
           out -> {
             text.accept(out, spec);
             result.ifPresent(found -> out.printf("%n%s%n", OneLine.ofEach(found.text())));
-            warning.ifPresent(why -> out.println("warning: " + why));
             history.ifPresent(
                 known -> {
                   out.println();
                   known.lines().forEach(out::println);
                 });
-            if (spec.protectsRecords()) {
-              out.println(BestRound.PRIVATE);
+            if (ShownLoss.isNoisy(spec)) {
+              ending.result(BestRound.PRIVATE);
             }
+            warning.ifPresent(ending::warning);
+            ending.print(out);
           });
     }
 
     final int show(JobDetails job) {
-      return show(
-          job,
-          job.status(),
-          (out, spec) -> {
-            study(out, spec);
-            JobTexts.details(out, job, spec.objective());
-            JobTexts.contributors(out, job, spec);
-          });
+      return show(job, job.status(), (out, spec) -> details(out, job, spec));
+    }
+
+    private static void details(PrintWriter out, JobDetails job, JobSpec spec) {
+      study(out, spec);
+      JobTexts.details(out, job, spec);
+      JobTexts.contributors(out, job, spec);
     }
 
     private Optional<ModelHistory> history(JobSpec spec, JobStatus status) {
@@ -164,7 +173,8 @@ final class JobCommand extends Noun {
         return tell(job, JobTexts::line);
       }
       JobTexts.line(err(), job);
-      return conclude(watch(job.job()).await(job, timeout));
+      JobWatch watch = watch(job.job());
+      return conclude(watch, watch.await(job, timeout));
     }
 
     private void printNotes(JobView job) {
@@ -181,11 +191,23 @@ final class JobCommand extends Noun {
     }
 
     /** Prints a job that was followed, and returns the exit code for its state. */
-    final int conclude(JobDetails job) {
+    final int conclude(JobWatch watch, JobDetails job) {
       LiveLine.finish();
 
       try {
-        show(job);
+        JobSpec spec = jobs().spec(job.job().job());
+        JobDetails withoutNotes =
+            new JobDetails(job.job(), job.status(), List.of(), job.contributors());
+        show(
+            job,
+            job.status(),
+            spec,
+            watch.ending(spec, job),
+            (out, any) -> details(out, withoutNotes, spec));
+        if (!output.json()) {
+          NextSteps.afterWaiting(out(), job.job(), route());
+          out().flush();
+        }
       } catch (UserErrorException e) {
         // The coordinator may have left meanwhile. That does not change how the job ended.
         err().println("tributary: " + OneLine.ofEach(e.getMessage()));
@@ -303,7 +325,8 @@ final class JobCommand extends Noun {
 
     @Override
     public Integer call() {
-      return conclude(watch(name).await(WaitOptions.timeout(seconds)));
+      JobWatch watch = watch(name);
+      return conclude(watch, watch.await(WaitOptions.timeout(seconds)));
     }
   }
 
@@ -385,9 +408,7 @@ final class JobCommand extends Noun {
       JobDetails job = jobs().job(name == null ? jobs().status().job() : name);
       JobStatus status = job.status();
       return show(
-          status,
-          status,
-          (out, spec) -> JobTexts.status(out, job, spec.objective(), status.modelDigest()));
+          status, status, (out, spec) -> JobTexts.status(out, job, spec, status.modelDigest()));
     }
   }
 

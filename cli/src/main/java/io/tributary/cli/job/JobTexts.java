@@ -7,6 +7,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.ShownState;
+import io.tributary.common.time.Durations;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
@@ -14,6 +15,7 @@ import io.tributary.coordinator.internal.scheduling.Membership;
 import io.tributary.coordinator.internal.views.JobResults;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.internal.views.ScoredSites;
+import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.coordinator.internal.views.SiteShares;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.RoundRecord;
@@ -60,7 +62,7 @@ final class JobTexts {
   }
 
   /** One job in full. */
-  static void details(PrintWriter out, JobDetails details, Objective objective) {
+  static void details(PrintWriter out, JobDetails details, JobSpec spec) {
     JobView job = details.job();
     out.printf(
         Locale.ROOT,
@@ -73,7 +75,7 @@ final class JobTexts {
     } else if (job.modelDigest() != null) {
       out.printf("model %s in %s%n", job.modelDigest(), job.modelDirectory());
     }
-    status(out, details, objective, job.modelDigest());
+    status(out, details, spec, job.modelDigest());
     missing(out, job);
   }
 
@@ -120,12 +122,13 @@ final class JobTexts {
   }
 
   /** Prints a job's rounds, sites and losses, and the scores of one model at every site. */
-  static void status(PrintWriter out, JobDetails job, Objective objective, String modelDigest) {
+  static void status(PrintWriter out, JobDetails job, JobSpec spec, String modelDigest) {
+    Objective objective = spec.objective();
     JobStatus status = job.status();
     boolean waits = JobViews.state(job.job()) == ShownState.WAITING;
     out.printf(
         Locale.ROOT,
-        "job %s: %s%s, round %d of %s%d%s, %.0f s%n",
+        "job %s: %s%s, round %d of %s%d%s, %s%n",
         status.job(),
         waits ? ShownState.WAITING : status.state(),
         status.reason() == null ? "" : " (" + status.reason() + ")",
@@ -137,9 +140,12 @@ final class JobTexts {
             : status.headExchange() != null
                 ? " (solving the head, exchange " + status.headExchange() + ")"
                 : " (" + status.phase() + ")",
-        status.seconds());
+        Durations.ofSeconds(status.seconds()));
     if (status.waiting() != null) {
-      out.println("it " + JobLine.waits(status.waiting()));
+      out.printf(
+          "It %s, for another %s at most.%n",
+          JobLine.waits(status.waiting()),
+          Durations.roughly(status.waiting().millisLeft() / 1_000));
     }
     job.notes().forEach(note -> out.println(OneLine.ofEach(note)));
     if (JobViews.state(job.job()) == ShownState.RUNNING) {
@@ -172,7 +178,7 @@ final class JobTexts {
     out.printf(
         Locale.ROOT, "%5s %-9s %12s %8s  %s%n", "round", "outcome", "loss", "of sites", "model");
     for (RoundRecord record : status.history()) {
-      Double loss = record.heldOut() == null ? null : record.heldOut().loss();
+      Double loss = ShownLoss.of(spec, record);
       out.printf(
           Locale.ROOT,
           "%5d %-9s %12s %8s  %s%n",
@@ -183,7 +189,8 @@ final class JobTexts {
           record.modelDigest() == null ? "-" : record.modelDigest());
       dropped(out, record);
       if (loss == null && record.heldOut() != null) {
-        out.printf("      %s%n", record.heldOut().whyNoLoss());
+        out.printf(
+            "      %s%n", Objects.toString(record.heldOut().whyNoLoss(), "noise hides the loss"));
         if (status.rounds() == 0) {
           record
               .heldOut()

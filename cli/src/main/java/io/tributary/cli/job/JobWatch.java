@@ -7,10 +7,14 @@ import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.ShownState;
+import io.tributary.common.time.Durations;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.views.JobViews;
+import io.tributary.coordinator.job.BestRound;
+import io.tributary.coordinator.job.DataCoverage;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.RoundRecord;
 import java.io.PrintWriter;
@@ -18,6 +22,8 @@ import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -45,6 +51,7 @@ final class JobWatch {
   private final LongSupplier nanoTime;
   private final Runnable pause;
   private final JobLine line = new JobLine(0);
+  private final RunEnding ending = new RunEnding();
   private Set<String> said = Set.of();
 
   JobWatch(Supplier<JobDetails> coordinator, BooleanSupplier homeIsEmpty, PrintWriter progress) {
@@ -77,6 +84,42 @@ final class JobWatch {
       case PAUSED -> 5;
       default -> OUTCOME_UNKNOWN;
     };
+  }
+
+  /** The result of a job that was followed, with the warnings that were not told on the way. */
+  RunEnding ending(JobSpec spec, JobDetails details) {
+    JobView job = details.job();
+    ShownState state = JobViews.state(job);
+    if (state.isAtRest()) {
+      ending.outcome(job.job(), state.toString(), job.round(), job.reason());
+    }
+    if (state == ShownState.COMPLETED) {
+      List<RoundRecord> scored =
+          details.status().history().stream().filter(round -> round.heldOut() != null).toList();
+      Double before =
+          scored.isEmpty() || !scored.get(0).outcome().equals("initial")
+              ? null
+              : scored.get(0).heldOut().loss();
+      scored.stream()
+          .filter(round -> Objects.equals(round.modelDigest(), job.modelDigest()))
+          .reduce((earlier, later) -> later)
+          .map(RoundRecord::heldOut)
+          .ifPresent(kept -> ending.scores(spec, before, kept.loss(), kept.scores()));
+      Optional.ofNullable(job.missingSites())
+          .filter(sites -> !sites.isEmpty())
+          .ifPresent(
+              sites ->
+                  ending.warning(
+                      "These sites took no part: " + String.join(", ", sites.keySet()) + "."));
+    }
+    for (String note : details.notes()) {
+      if (DataCoverage.isPlan(note) || note.startsWith(BestRound.KEPT)) {
+        ending.result(note);
+      } else {
+        ending.warning(note);
+      }
+    }
+    return ending;
   }
 
   /** Returns the job as it was last seen. */
@@ -142,7 +185,8 @@ final class JobWatch {
         progress.flush();
         return job;
       }
-      LiveLine.show(() -> new Activity(now, true, seconds -> ", for " + seconds + " s"));
+      LiveLine.show(
+          () -> new Activity(now, true, seconds -> ", for " + Durations.ofSeconds(seconds)));
       pause.run();
       try {
         job = coordinator.get();
@@ -174,7 +218,13 @@ final class JobWatch {
         .filter(site -> site.reason() != null)
         .forEach(site -> lines.add("site " + site.site() + ": " + site.reason()));
     if (!JobViews.state(job.job()).isAtRest()) { // the result has its own notes
-      lines.addAll(job.notes());
+      for (String note : job.notes()) {
+        if (DataCoverage.isPlan(note)) {
+          lines.add(note);
+        } else if (ending.isNews(note)) {
+          lines.add(BestRound.WARNING + note);
+        }
+      }
     }
     lines.stream()
         .filter(news -> !said.contains(news))
@@ -190,7 +240,7 @@ final class JobWatch {
             ? null
             : round.heldOut().loss();
     String scored =
-        loss == null
+        loss == null || loss == 0 // which may be noise that was cut off
             ? ""
             : String.format(
                 Locale.ROOT, ", validation loss %.3f%s", loss, whoseLoss(round.heldOut()));

@@ -3,7 +3,6 @@ package io.tributary.cli.job;
 import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
-import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDirectory;
@@ -12,12 +11,17 @@ import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TuningRules;
 import io.tributary.common.model.VisionRules;
 import io.tributary.common.system.OperatingSystem;
+import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.internal.views.JobResults;
+import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.JobSummary;
+import io.tributary.coordinator.ledger.JobRow;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /** What one does when a job has ended: commands that are ready to be copied. */
 public final class NextSteps {
@@ -115,13 +119,30 @@ public final class NextSteps {
     return lines;
   }
 
-  /** Prints how good a job's model is, and which round was best; either may be null. */
-  public static void verdict(PrintWriter out, Scores scores, String remark) {
-    if (remark != null) {
-      out.println(remark);
+  /**
+   * Prints the commands that follow {@code job wait}.
+   *
+   * @param route the options that lead to the coordinator
+   */
+  static void afterWaiting(PrintWriter out, JobView job, List<String> route) {
+    String name = word(job.job());
+    String to = route.stream().map(each -> " " + word(each)).collect(Collectors.joining());
+    ShownState state = JobViews.state(job);
+    List<String> lines = new ArrayList<>();
+    if (state == ShownState.PAUSED
+        || (job.reason() != null && job.reason().startsWith(JobRow.STRANDED))) {
+      lines.add("job resume " + name + " --wait" + to);
+    } else if (state == ShownState.FAILED || state == ShownState.STOPPED) {
+      lines.add("job clone " + name + " --name " + name + "-2 --wait" + to);
+    } else if (state == ShownState.COMPLETED && !JobResults.isDeleted(job)) {
+      lines.add("job fetch " + name + " --out " + name + to);
+      if (route.contains("--config")) { // a report is made from the coordinator's home
+        lines.add("job report " + name + " --out " + name + ".html" + to);
+      }
     }
-    if (scores != null) {
-      out.println("validation: " + scores.sentence());
+    if (!lines.isEmpty()) {
+      out.println("What next:");
+      lines.forEach(line -> out.println("  " + command() + " " + line));
     }
   }
 

@@ -8,6 +8,7 @@ import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TuningRules;
+import io.tributary.common.time.Durations;
 import io.tributary.training.chat.Modelfile;
 import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
@@ -149,13 +150,13 @@ final class ModelExportCommand extends Verb {
         writer ->
             writer.printf(
                 Locale.ROOT,
-                "%s: %s, %s, %,d bytes, weights %s, %.1f s%n%s",
+                "%s: %s, %s, %,d bytes, weights %s, %s%n%s",
                 exported.out(),
                 exported.format(),
                 exported.type(),
                 exported.bytes(),
                 exported.digest(),
-                exported.seconds(),
+                Durations.ofSeconds(exported.seconds()),
                 modelfile == null
                     ? ""
                     : "For Ollama: ollama create NAME -f %s%n".formatted(modelfile)));

@@ -9,11 +9,17 @@ import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.CoordinatorConfig;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** What every question to a coordinator has in common. */
 public abstract class CoordinatorQuestion extends Verb {
+  private static final Set<String> ROUTE =
+      Set.of("--config", "--coordinator", "--identity", "--https-ca");
+
   @Mixin protected Output output;
 
   @Option(names = "--config", description = "On the coordinator's machine: its YAML file.")
@@ -31,6 +37,14 @@ public abstract class CoordinatorQuestion extends Verb {
 
   protected final AdminClient coordinator() {
     return isRemote() ? remote.client() : new AdminClient(home());
+  }
+
+  /** The options by which the user has named the coordinator, each followed by its value. */
+  protected final List<String> route() {
+    return commandLine().getParseResult().matchedOptions().stream()
+        .filter(option -> ROUTE.contains(option.longestName()))
+        .flatMap(option -> Stream.of(option.longestName(), option.stringValues().get(0)))
+        .toList();
   }
 
   /** A coordinator on another machine. */

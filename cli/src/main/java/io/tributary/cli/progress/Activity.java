@@ -1,5 +1,6 @@
 package io.tributary.cli.progress;
 
+import io.tributary.common.time.Durations;
 import io.tributary.common.wire.Route;
 import java.util.function.LongFunction;
 
@@ -13,12 +14,12 @@ import java.util.function.LongFunction;
 public record Activity(String text, boolean working, LongFunction<String> still) {
   /** Work of this process or its children. */
   public static Activity working(String text) {
-    return new Activity(text, true, seconds -> " (" + TimeLeft.duration(seconds) + " so far)");
+    return new Activity(text, true, seconds -> " (" + Durations.ofSeconds(seconds) + " so far)");
   }
 
   /** Another party has to act first. */
   public static Activity waiting(String text) {
-    return new Activity(text, false, seconds -> " (" + TimeLeft.duration(seconds) + " so far)");
+    return new Activity(text, false, seconds -> " (" + Durations.ofSeconds(seconds) + " so far)");
   }
 
   /** A coordinator is asked one question. */

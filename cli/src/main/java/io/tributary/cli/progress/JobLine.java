@@ -1,6 +1,7 @@
 package io.tributary.cli.progress;
 
 import io.tributary.common.job.internal.ShownState;
+import io.tributary.common.time.Durations;
 import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.CoordinatorCore;
 import io.tributary.coordinator.job.JobStatus;
@@ -27,6 +28,9 @@ public final class JobLine {
   private static final int MAX_NAMES_LENGTH = 20;
   private static final long ROUND = 1_000; // parts of a round, for the time that is left
   private static final double MEGA = 1e6;
+
+  /** It is normal that sites take a while to come, so a wait's end is told only when it is near. */
+  private static final long LAST_SECONDS_OF_WAIT = 180;
 
   private final LongSupplier nanoTime;
   private final int wanted;
@@ -84,8 +88,8 @@ public final class JobLine {
         open.filter(job -> !atWork(job).isEmpty()).isPresent(),
         seconds ->
             there.sites().isEmpty()
-                ? ", for " + seconds + " s"
-                : " (last message " + heard + " s ago)");
+                ? ", for " + Durations.ofSeconds(seconds)
+                : " (last message " + Durations.ofSeconds(heard) + " ago)");
   }
 
   /** Whose work it is that goes on now: when updates are folded, that of all who sent one. */
@@ -97,17 +101,21 @@ public final class JobLine {
         .toList();
   }
 
-  /** What a round that lacks sites waits for, and how long. */
+  /** What a round that lacks sites waits for. */
   public static String waits(JobStatus.Waiting waiting) {
     int lacking = waiting.needed() - waiting.there();
     return String.format(
         Locale.ROOT,
-        "waits for %d more site%s (%d of %d there), gives up in %s",
+        "waits for %d more site%s (%d of %d there)",
         lacking,
         lacking == 1 ? "" : "s",
         waiting.there(),
-        waiting.needed(),
-        TimeLeft.duration(TimeUnit.MILLISECONDS.toSeconds(waiting.millisLeft())));
+        waiting.needed());
+  }
+
+  private static String endOfWait(JobStatus.Waiting waiting) {
+    long seconds = TimeUnit.MILLISECONDS.toSeconds(waiting.millisLeft());
+    return seconds < LAST_SECONDS_OF_WAIT ? "; gives up in " + Durations.ofSeconds(seconds) : "";
   }
 
   /** Estimates from one status how long the rounds still take, by the pace of the slowest site. */
@@ -129,7 +137,7 @@ public final class JobLine {
     return status.round() == 0 || status.roundsAtMost() != null || ofRound <= 0
         ? Optional.empty()
         : Optional.of(
-            TimeLeft.duration(Math.round(ofRound * (status.rounds() - status.round() + 1 - part))));
+            Durations.roughly(Math.round(ofRound * (status.rounds() - status.round() + 1 - part))));
   }
 
   /** Where a running job stands. */
@@ -147,10 +155,8 @@ public final class JobLine {
           + " "
           + (status.reason() != null && status.reason().startsWith("waits for")
               ? status.reason()
-                  + "; gives up in "
-                  + TimeLeft.duration(
-                      TimeUnit.MILLISECONDS.toSeconds(status.waiting().millisLeft()))
-              : waits(status.waiting()));
+              : waits(status.waiting()))
+          + endOfWait(status.waiting());
     }
     List<String> atWork = atWork(status);
     if (status.reason() != null

@@ -2,6 +2,7 @@ package io.tributary.cli.progress;
 
 import io.tributary.client.ClientStatus;
 import io.tributary.client.ClientStatus.Doing;
+import io.tributary.common.time.Durations;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -58,14 +59,15 @@ public final class SiteLine {
             : timeLeft.after(
                 busiest.site() + round + busiest.doing(), busiest.done(), busiest.total());
     String count = busiest.done() + " of " + busiest.total() + left;
-    long heard = TimeUnit.NANOSECONDS.toSeconds(nanoTime.getAsLong() - heardNanos);
+    String heard =
+        Durations.ofSeconds(TimeUnit.NANOSECONDS.toSeconds(nanoTime.getAsLong() - heardNanos));
     return switch (busiest.doing()) {
       case CONNECTING -> Activity.waiting(who + "no connection to the coordinator yet");
       case WAITING ->
           new Activity(
               who + "connected, waiting for a task",
               false,
-              seconds -> " (last message " + heard + " s ago)");
+              seconds -> " (last message " + heard + " ago)");
       case RECEIVING -> Activity.working(who + round + "receiving the model, part " + count);
       case TRAINING ->
           Activity.working(
@@ -86,7 +88,7 @@ public final class SiteLine {
                   + String.format(
                       Locale.ROOT, "sending, %.1f MB so far", busiest.bytesSent() / MEGA),
               true,
-              seconds -> " (last message " + heard + " s ago)");
+              seconds -> " (last message " + heard + " ago)");
     };
   }
 }

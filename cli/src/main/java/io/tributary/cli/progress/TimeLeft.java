@@ -1,5 +1,6 @@
 package io.tributary.cli.progress;
 
+import io.tributary.common.time.Durations;
 import java.util.function.LongSupplier;
 
 /**
@@ -49,20 +50,13 @@ public final class TimeLeft {
     double each = (double) (lastNanos - firstNanos) / (lastDone - firstDone);
     long seconds = Math.round((each * (total - done) - (now - lastNanos)) / NANOS);
     return seconds >= 0
-        ? ", about " + duration(seconds) + " left"
-        : ", " + duration(-seconds) + " more than expected";
+        ? ", about " + Durations.ofSeconds(seconds) + " left"
+        : ", " + Durations.ofSeconds(-seconds) + " more than expected";
   }
 
   /** A line without its times, which move by themselves and so are no news. */
   static String without(String line) {
     return line.replaceAll(
         "[,;] (about [0-9 hmins]+ left|[0-9 hmins]+ more than expected|gives up in .*)", "");
-  }
-
-  static String duration(long seconds) {
-    if (seconds >= 6_000) {
-      return seconds / 3_600 + " h " + seconds % 3_600 / 60 + " min";
-    }
-    return seconds < 100 ? seconds + " s" : seconds / 60 + " min " + seconds % 60 + " s";
   }
 }

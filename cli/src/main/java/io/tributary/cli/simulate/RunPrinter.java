@@ -1,6 +1,7 @@
 package io.tributary.cli.simulate;
 
 import io.tributary.cli.job.RepeatedIds;
+import io.tributary.cli.job.RunEnding;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.data.DataSource;
@@ -10,12 +11,14 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.Scores;
 import io.tributary.common.model.TuningRules;
+import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.simulation.run.RunListener;
 import io.tributary.simulation.run.RunOutcome;
 import io.tributary.simulation.run.Workers;
 import io.tributary.simulation.virtual.SimulatedData;
 import io.tributary.simulation.virtual.SimulationListener;
 import io.tributary.simulation.virtual.SimulationOptions;
+import io.tributary.simulation.virtual.SimulationResult;
 import io.tributary.simulation.virtual.TableRows;
 import io.tributary.training.scoring.ScoringProgress;
 import java.io.PrintWriter;
@@ -28,6 +31,7 @@ import java.util.Locale;
 final class RunPrinter implements RunListener {
   private final PrintWriter out;
   private final PrintWriter err;
+  private final RunEnding ending = new RunEnding();
   private SimulationDisplay display; // null until it begins
 
   RunPrinter(PrintWriter out, PrintWriter err) {
@@ -37,7 +41,9 @@ final class RunPrinter implements RunListener {
 
   @Override
   public void warning(String text) {
-    err.println("warning: " + text);
+    if (ending.isNews(text)) {
+      err.println("warning: " + text);
+    }
   }
 
   @Override
@@ -59,7 +65,7 @@ final class RunPrinter implements RunListener {
             options.data().unit(),
             job.countsRightTokens() ? Objective.CLASSIFICATION : job.objective());
     display.onTest(job.evaluatesOnTest());
-    display.noisyLoss(job.protectsRecords() && !job.evaluatesOnTest());
+    display.noisyLoss(ShownLoss.isNoisy(job));
     if (job.finetunesOnImages()
         && !Exchanges.areIn(job)
         && job.data().augment() == null
@@ -77,43 +83,48 @@ final class RunPrinter implements RunListener {
     return shown::at;
   }
 
-  void conclude(RunOutcome outcome) {
-    display.conclude(outcome.result());
+  /** Prints how the run was made, then its tables, and last its result and its warnings. */
+  void conclude(RunOutcome outcome, Path test) {
+    SimulationResult result = outcome.result();
+    JobSpec job = outcome.options().job();
+    display.conclude(result);
+    details(outcome).forEach(out::println);
     if (outcome.comparison() != null) {
       out.printf("%n%s%n", outcome.comparison().text());
     }
     outcome.analysis().ifPresent(report -> out.printf("%n%s%n", report.text()));
-  }
 
-  /** Lines on the test set, and on sites that rounds left out. */
-  static List<String> remarks(RunOutcome outcome, Path test) {
-    List<String> lines = new ArrayList<>();
-    if (outcome.test() != null) {
-      Scores scores = outcome.test().scores();
-      lines.add(
-          String.format(
-              Locale.ROOT,
-              "%s: loss %.4f; %s",
-              test,
-              outcome.test().loss(),
-              scores == null ? "no scores" : scores.sentence()));
-    }
-    outcome
-        .backend()
-        .ifPresent(
-            backend -> lines.add("The steps were computed by the back end " + backend + "."));
-    outcome
-        .history()
-        .filter(known -> known.jobs().size() > 1 || outcome.options().job().protectsRecords())
-        .ifPresent(known -> lines.addAll(known.lines()));
-    SimulationOptions options = outcome.options();
-    if (options.job().analysis() != null) {
-      lines.add(
+    ending.outcome(job.name(), result.outcome(), result.rounds(), result.reason());
+    if (job.analysis() != null) {
+      ending.result(
           outcome.refusals().isEmpty()
               ? "Under a real site's default policy, every site would take part."
               : "Under a real site's default policy, %s of the sites would refuse this job; the first warnings say why."
                   .formatted(outcome.refusals().size()));
+    } else {
+      ending.scores(job, result.initialLoss(), result.finalLoss(), result.scores());
+      ending.remark(result.remark());
     }
+    if (outcome.test() != null && !job.evaluatesOnTest()) {
+      Scores scores = outcome.test().scores();
+      ending.result(
+          String.format(
+              Locale.ROOT,
+              "%s: loss %.4f%s",
+              test,
+              outcome.test().loss(),
+              scores == null ? "" : "; " + scores.sentence()));
+    }
+    ending.print(out);
+  }
+
+  private static List<String> details(RunOutcome outcome) {
+    List<String> lines = new ArrayList<>();
+    SimulationOptions options = outcome.options();
+    outcome
+        .backend()
+        .ifPresent(
+            backend -> lines.add("The steps were computed by the back end " + backend + "."));
     if (outcome.backend().isPresent() && Workers.recompute(options.job())) {
       lines.add(
           "The activations did not fit into memory, so each step computed them again. That changes"
@@ -124,6 +135,10 @@ final class RunPrinter implements RunListener {
           "Each round trained at %s of %s sites; --cohort %2$s takes all."
               .formatted(options.job().round().cohort(), options.sites()));
     }
+    outcome
+        .history()
+        .filter(known -> known.jobs().size() > 1 || options.job().protectsRecords())
+        .ifPresent(known -> lines.addAll(known.lines()));
     return lines;
   }
 

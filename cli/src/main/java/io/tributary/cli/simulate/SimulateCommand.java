@@ -486,7 +486,7 @@ public final class SimulateCommand extends Verb {
     if (study == null) {
       LiveLine.finish();
     }
-    List<String> more = RunPrinter.remarks(outcome, test);
+    List<String> more = new ArrayList<>();
     if (out != null) {
       more.add("The report is " + outcome.writeReport());
     }
@@ -510,7 +510,7 @@ public final class SimulateCommand extends Verb {
         output,
         outcome.fields(),
         text -> {
-          printer.conclude(outcome);
+          printer.conclude(outcome, test);
           more.forEach(text::println);
         });
     return completed ? 0 : UserErrorException.Kind.FAILED.exitCode();

@@ -1,12 +1,12 @@
 package io.tributary.cli.simulate;
 
-import io.tributary.cli.job.NextSteps;
 import io.tributary.cli.progress.Activity;
 import io.tributary.cli.progress.TimeLeft;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.Scores;
+import io.tributary.common.time.Durations;
 import io.tributary.simulation.virtual.Deal;
 import io.tributary.simulation.virtual.RoundLine;
 import io.tributary.simulation.virtual.SimulationListener;
@@ -72,10 +72,6 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
     return noisyLoss && loss != null && loss == 0;
   }
 
-  private String loss(Double loss) {
-    return isClamped(loss) ? "hidden by noise" : number("%.4f", loss);
-  }
-
   /** Says that only a head is trained. Then the first round's pace tells nothing of the others. */
   void encodesOnce() {
     encodesOnce = true;
@@ -105,12 +101,12 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
     say(
         "Each row is measured on %s. A lower loss is better.",
         onTest ? "the test data" : "the sites' validation data");
-    if (objective == Objective.CLASSIFICATION) {
+    if (objective == Objective.CLASSIFICATION && !noisyLoss) {
       say(
           "\"majority\" is the accuracy of always answering the commonest class, and \"balanced\" the mean recall of the classes.");
     }
     say(
-        COLUMNS + Scores.heads(objective),
+        COLUMNS + (noisyLoss ? "" : Scores.heads(objective)),
         "round",
         "outcome",
         "used/selected",
@@ -246,32 +242,25 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
     out.println(deal.sentence());
   }
 
-  /** The conclusions. */
-  public void conclude(SimulationResult result) {
-    String end =
-        result.outcome()
-            + " after "
-            + count(result.rounds(), "round")
-            + (result.reason() == null ? "" : " (" + result.reason() + ")");
+  /** Says what the run has made, and what that took. */
+  void conclude(SimulationResult result) {
     if (objective == Objective.ANALYSIS) {
-      say("%s%s.", end, result.isCompleted() ? ": result " + result.modelDigest() : "");
+      if (result.isCompleted()) {
+        say("Result %s", result.modelDigest());
+      }
       return;
     }
-    say("");
-    say(
-        "%s: %s loss %s (%s before); %s.",
-        end,
-        onTest ? "test" : "validation",
-        loss(result.finalLoss()),
-        loss(result.initialLoss()),
-        count(result.droppedSites(), "dropout") + (solve.hasBegun() ? " in training" : ""));
-    NextSteps.verdict(out, result.scores(), result.remark());
-    say("Model %s", result.modelDigest());
+    say("%nModel %s", result.modelDigest());
+    if (result.droppedSites() > 0) {
+      say(
+          "The run had %s%s.",
+          count(result.droppedSites(), "dropout"), solve.hasBegun() ? " in training" : "");
+    }
     if (result.overheadRatio() != null) {
       Long peak = result.peakResidentBytes();
       say(
-          "The simulation took %.1f s%s.",
-          result.wallSeconds(),
+          "The simulation took %s%s.",
+          Durations.ofSeconds(result.wallSeconds()),
           peak == null ? "" : number(", and at most %.0f MB of memory", peak / 1e6));
     }
   }

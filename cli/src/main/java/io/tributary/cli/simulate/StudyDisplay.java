@@ -3,6 +3,7 @@ package io.tributary.cli.simulate;
 import io.tributary.cli.progress.Activity;
 import io.tributary.cli.progress.TimeLeft;
 import io.tributary.common.page.Sheet;
+import io.tributary.common.time.Durations;
 import io.tributary.simulation.study.Study;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -68,9 +69,9 @@ public final class StudyDisplay implements Supplier<Activity> {
         line -> out.println(String.format(format.toString(), line.toArray()).stripTrailing()));
     out.printf(
         Locale.ROOT,
-        "%n%s runs in %.1f minutes; %s of them were kept from an earlier call.%nDigest %s%nThe plot and every run: %s%n",
+        "%n%s runs in %s; %s of them were kept from an earlier call.%nDigest %s%nThe plot and every run: %s%n",
         facts.get("runs"),
-        (Double) facts.get("minutes"),
+        Durations.ofSeconds(60 * (Double) facts.get("minutes")),
         facts.get("found"),
         facts.get("digest"),
         facts.get("report"));

@@ -3,6 +3,8 @@ package io.tributary.cli.sweep;
 import io.tributary.cli.Output;
 import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
+import io.tributary.cli.job.NextSteps;
+import io.tributary.cli.job.RunEnding;
 import io.tributary.cli.simulate.SimulateCommand;
 import io.tributary.cli.simulate.StudyDisplay;
 import io.tributary.cli.simulate.StudyOptions;
@@ -29,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.IntSupplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -133,7 +136,9 @@ final class SweepCommand extends Verb {
         .forEach(each -> sections.add(Trials.chart(each, ranked)));
     Map<String, Object> json = study.conclude("Sweep of " + stated.name(), all, sections);
     json.put("settings", all.stream().map(Trials::summary).toList());
-    List<String> more = new ArrayList<>(Trials.failures(all));
+    RunEnding ending = new RunEnding();
+    Trials.failures(all).forEach(ending::warning);
+    List<String> next = new ArrayList<>();
     if (!ranked.isEmpty()) {
       Setting best = settings.get(all.indexOf(ranked.get(0)));
       Path file = folder.resolve("best").resolve("job.yaml"); // beside the runs it would be one
@@ -150,13 +155,21 @@ final class SweepCommand extends Verb {
       DurableFiles.write(file, yaml.getBytes(StandardCharsets.UTF_8));
       json.put("best", best.name());
       json.put("bestJob", file.toString());
-      more.add("\n" + yaml.strip());
+      ending.result(
+          "The best setting by %s is %s."
+              .formatted(ranked.get(0).mean(score) == null ? Score.LOSS : score, best.name()));
+      next.add("What next:");
+      next.add(
+          Stream.concat(Stream.of("simulate", "--job", file.toString()), best.options().stream())
+              .map(NextSteps::word)
+              .collect(Collectors.joining(" ", "  " + NextSteps.command() + " ", "")));
     }
     output.print(
         json,
         text -> {
           StudyDisplay.print(text, table, json);
-          more.forEach(text::println);
+          ending.print(text);
+          next.forEach(text::println);
         });
     return ranked.isEmpty() ? UserErrorException.Kind.FAILED.exitCode() : 0;
   }

@@ -2,7 +2,7 @@ package io.tributary.cli.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tributary.common.job.Objective;
+import io.tributary.common.job.JobSpec;
 import io.tributary.coordinator.job.RoundRecord;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -13,7 +13,11 @@ import org.junit.jupiter.api.Test;
 class RoundTableTest {
   private final StringWriter text = new StringWriter();
   private final RoundTable table =
-      new RoundTable(new PrintWriter(text), "byte", Objective.LANGUAGE_MODEL);
+      new RoundTable(
+          new PrintWriter(text),
+          "byte",
+          JobSpec.fromYaml(
+              "{name: job, rounds: 5, model: {preset: gpt-tiny}, local: {learning-rate: 0.01, batch-size: 4, epochs: 1}, round: {cohort: 2}}"));
 
   private static RoundRecord record(int round, int attempt, String outcome, Double loss) {
     RoundRecord.HeldOut heldOut =

@@ -2,7 +2,7 @@ package io.tributary.cli.job;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tributary.common.job.Objective;
+import io.tributary.common.job.JobSpec;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.job.JobStatus;
@@ -57,7 +57,8 @@ class JobTextsTest {
     JobTexts.status(
         new PrintWriter(text, true),
         new JobDetails(view, status),
-        Objective.LANGUAGE_MODEL,
+        JobSpec.fromYaml(
+            "{name: job, rounds: 5, model: {preset: gpt-tiny}, local: {learning-rate: 0.01, batch-size: 4, epochs: 1}, round: {cohort: 2}}"),
         status.modelDigest());
     assertThat(text.toString()).contains("no loss: 1 of 4 sites", "b dropped: not back");
   }

@@ -102,7 +102,12 @@ class LiveLineTest {
                     new JobStatus.Waiting(1, 2, 485_900),
                     site("north", "durable", null),
                     site("south", "idle", null))))
-        .isEqualTo("round 1 of 2 waits for 1 more site (1 of 2 there), gives up in 8 min 5 s");
+        .isEqualTo("round 1 of 2 waits for 1 more site (1 of 2 there)");
+    assertThat(
+            line(
+                job,
+                training(new JobStatus.Waiting(1, 2, 125_900), site("north", "durable", null))))
+        .endsWith("(1 of 2 there); gives up in 2 min 5 s");
   }
 
   @Test

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.netty.handler.ssl.SslContext;
 import io.tributary.client.SiteConfig;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.time.Durations;
 import io.tributary.common.tls.Certificates;
 import io.tributary.common.tls.TlsContexts;
 import io.tributary.common.tls.TlsProvider;
@@ -120,7 +121,7 @@ public record Link(
     Duration ahead = requireNonNull(answered().ahead);
     return ahead.abs().compareTo(TOLERANCE) < 0
         ? "agrees with the coordinator's"
-        : "WARNING: %d s %s the coordinator's: set both by NTP"
-            .formatted(ahead.abs().toSeconds(), ahead.isNegative() ? "behind" : "ahead of");
+        : "WARNING: %s %s the coordinator's: set both by NTP"
+            .formatted(Durations.of(ahead.abs()), ahead.isNegative() ? "behind" : "ahead of");
   }
 }

@@ -5,6 +5,7 @@ import static io.tributary.common.config.UserErrorException.failed;
 import io.tributary.common.store.Json;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.common.system.NativeFailure;
+import io.tributary.common.time.Durations;
 import io.tributary.training.DeviceReport;
 import io.tributary.training.TrainingEngine;
 import java.io.IOException;
@@ -131,7 +132,7 @@ final class Dl4jTrial {
     scratch.endFirst(process::destroyForcibly);
     try {
       if (!process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS)) {
-        throw failed("its process has not ended within " + limit.toSeconds() + " s");
+        throw failed("its process has not ended within " + Durations.of(limit));
       }
     } finally {
       process.destroyForcibly();

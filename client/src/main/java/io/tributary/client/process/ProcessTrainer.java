@@ -13,6 +13,7 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.TrainingTask;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.DurableFiles;
+import io.tributary.common.time.Durations;
 import io.tributary.common.wire.SiteCheck;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -458,8 +459,8 @@ public final class ProcessTrainer implements LocalTrainer {
     long wait = restarts.waitMillis(nanoTime.getAsLong());
     if (wait > 0) {
       throw new TaskRefusedException(
-          "this site's trainer failed %s times in a row: it starts again in %s ms at the earliest"
-              .formatted(restarts.failures(), wait),
+          "this site's trainer failed %s times in a row: it starts again in %s at the earliest"
+              .formatted(restarts.failures(), Durations.ofMillis(wait)),
           Outlook.PASSING.cause(null));
     }
     DurableFiles.createOwnerOnlyDirectories(exchange);
@@ -560,10 +561,11 @@ public final class ProcessTrainer implements LocalTrainer {
       }
       long now = nanoTime.getAsLong();
       if (TimeUnit.NANOSECONDS.toMillis(now - begun) > millis) {
-        throw failed("did not answer within " + millis + " ms", "killed", null);
+        throw failed("did not answer within " + Durations.ofMillis(millis), "killed", null);
       }
       if (child.silentMillis() > silenceMillis) {
-        throw failed("was silent for more than " + silenceMillis + " ms", "killed", null);
+        throw failed(
+            "was silent for more than " + Durations.ofMillis(silenceMillis), "killed", null);
       }
       if (now - memoryChecked > MEMORY_CHECK_NANOS) {
         memoryChecked = now;

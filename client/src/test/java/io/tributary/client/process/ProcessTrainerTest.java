@@ -232,20 +232,20 @@ class ProcessTrainerTest {
   @ValueSource(strings = {"hangs-at-start", "reads-nothing"})
   void killsAProcessThatDoesNotGreet(String kind) throws IOException {
     ProcessLimits hasty = new ProcessLimits(300L, 60_000L, 60_000L, 500L, 1L << 30);
-    assertThat(refusal(trainer(kind, hasty))).hasMessageContaining("did not answer within 300 ms");
+    assertThat(refusal(trainer(kind, hasty))).hasMessageContaining("did not answer within 0.3 s");
   }
 
   @Test
   void killsAProcessThatIsSilent() throws IOException {
     ProcessLimits watchful = new ProcessLimits(60_000L, 60_000L, 300L, 500L, 1L << 30);
     assertThat(refusal(trainer("hangs", watchful)))
-        .hasMessageContaining("was silent for more than 300 ms");
+        .hasMessageContaining("was silent for more than 0.3 s");
   }
 
   @Test
   void killsAProcessThatTalksButNeverEnds() throws IOException {
     ProcessLimits strict = new ProcessLimits(60_000L, 600L, 60_000L, 500L, 1L << 30);
-    assertThat(refusal(trainer("busy", strict))).hasMessageContaining("within 600 ms");
+    assertThat(refusal(trainer("busy", strict))).hasMessageContaining("within 0.6 s");
   }
 
   @Test

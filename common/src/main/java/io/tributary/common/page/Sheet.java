@@ -263,15 +263,6 @@ public record Sheet(List<Section> sections) {
         .toPlainString();
   }
 
-  /** A time for people. */
-  public static String duration(long seconds) {
-    return seconds < 100
-        ? seconds + " s"
-        : seconds < 6_000
-            ? (seconds + 30) / 60 + " min"
-            : seconds / 3_600 + " h " + seconds / 60 % 60 + " min";
-  }
-
   /** One file of HTML that needs no other, and runs no script. */
   public String html() {
     return Html.page(sections);

@@ -5,6 +5,7 @@ import com.nimbusds.oauth2.sdk.http.HTTPResponse;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.runtime.Daemons;
 import io.tributary.common.system.Proxies;
+import io.tributary.common.time.Durations;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -151,6 +152,6 @@ final class ProviderHttp {
   }
 
   private String tooSlow() {
-    return "no answer within " + limit.toSeconds() + " s";
+    return "no answer within " + Durations.of(limit);
   }
 }

@@ -4,6 +4,7 @@ import io.netty.channel.ConnectTimeoutException;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.time.Durations;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
 import java.net.UnknownHostException;
@@ -117,8 +118,8 @@ public final class TlsFailure {
     }
     if (cause instanceof SslHandshakeTimeoutException) {
       return Optional.of(
-          "the %s did not finish the TLS handshake within %s ms"
-              .formatted(other, TlsContexts.HANDSHAKE_TIMEOUT_MILLIS));
+          "the %s did not finish the TLS handshake within %s"
+              .formatted(other, Durations.ofMillis(TlsContexts.HANDSHAKE_TIMEOUT_MILLIS)));
     }
     if (cause instanceof UnknownHostException) {
       return Optional.of("the " + other + " has no address: check the host name");

@@ -2,6 +2,7 @@ package io.tributary.common.wire;
 
 import io.netty.channel.Channel;
 import io.netty.util.NetUtil;
+import io.tributary.common.time.Durations;
 import io.tributary.common.tls.PeerGate;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.v1.RefusalCode;
@@ -95,8 +96,9 @@ final class ConnectionQuota {
       if (arrivals.take(site, 1, 0) < 0) {
         throw new ProtocolException(
             RefusalCode.REFUSAL_CODE_LIMIT_EXCEEDED,
-            "site %s connects more often than once in %d ms: pause between attempts"
-                .formatted(site, WireLimits.CONNECTIONS_OF_SITE.intervalMillis()));
+            "site %s connects more often than once in %s: pause between attempts"
+                .formatted(
+                    site, Durations.ofMillis(WireLimits.CONNECTIONS_OF_SITE.intervalMillis())));
       }
     }
 

@@ -22,6 +22,7 @@ import io.netty.handler.codec.http.websocketx.WebSocketVersion;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.time.Durations;
 import io.tributary.common.tls.OuterTls;
 import java.net.URI;
 import java.util.Optional;
@@ -93,7 +94,8 @@ final class IngressDialer extends SimpleChannelInboundHandler<HttpResponse> {
 
   @Override
   public void channelActive(ChannelHandlerContext context) {
-    Runnable late = () -> fail(context, "opened no WebSocket within " + timeoutMillis + " ms");
+    Runnable late =
+        () -> fail(context, "opened no WebSocket within " + Durations.ofMillis(timeoutMillis));
     deadline = context.executor().schedule(late, timeoutMillis, MILLISECONDS);
   }
 

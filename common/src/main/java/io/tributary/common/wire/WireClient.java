@@ -24,6 +24,7 @@ import io.netty.util.concurrent.GenericFutureListener;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.page.PageServer;
+import io.tributary.common.time.Durations;
 import io.tributary.common.tls.CertificateRole;
 import io.tributary.common.tls.OuterTls;
 import io.tributary.common.tls.PeerGate;
@@ -154,7 +155,7 @@ public final class WireClient implements AutoCloseable {
           context
               .executor()
               .schedule(
-                  () -> fail("gave no answer within " + millis + " ms", null),
+                  () -> fail("gave no answer within " + Durations.ofMillis(millis), null),
                   millis,
                   TimeUnit.MILLISECONDS);
       var unused =

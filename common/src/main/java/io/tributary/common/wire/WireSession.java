@@ -9,6 +9,7 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.Future;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.time.Durations;
 import io.tributary.common.tls.PeerGate;
 import io.tributary.common.tls.PeerIdentity;
 import io.tributary.common.tls.TlsContexts;
@@ -100,7 +101,7 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
     context = added;
     outbound = new Outbound(added, limits, budget);
     long millis = limits.handshakeTimeoutMillis();
-    Runnable late = () -> end("did not finish TLS and hello within " + millis + " ms");
+    Runnable late = () -> end("did not finish TLS and hello within " + Durations.ofMillis(millis));
     timer = added.executor().schedule(late, millis, TimeUnit.MILLISECONDS);
   }
 
@@ -123,8 +124,7 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
           () ->
               end(
                   "has no certificate, and did not ask for one within "
-                      + WireLimits.GUEST_MILLIS
-                      + " ms");
+                      + Durations.ofMillis(WireLimits.GUEST_MILLIS));
       timer =
           ctx.executor()
               .schedule(late, WireLimits.GUEST_MILLIS - usedMillis, TimeUnit.MILLISECONDS);
@@ -300,7 +300,7 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
       bytesAtLastTick = arrived;
     }
     if (silentTicks * agreement.heartbeatIntervalMillis() > limits.idleTimeoutMillis()) {
-      end("sent nothing for more than " + limits.idleTimeoutMillis() + " ms");
+      end("sent nothing for more than " + Durations.ofMillis(limits.idleTimeoutMillis()));
       return;
     }
     outbound.beat();

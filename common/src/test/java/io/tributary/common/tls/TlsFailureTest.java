@@ -24,7 +24,7 @@ class TlsFailureTest {
         Arguments.of(new ConnectException("refused"), "nothing accepts connections"),
         Arguments.of(new UnknownHostException("fed.example"), "check the host name"),
         Arguments.of(new SocketException("Connection reset"), "closed the connection"),
-        Arguments.of(new SslHandshakeTimeoutException("slow"), "within 20000 ms"),
+        Arguments.of(new SslHandshakeTimeoutException("slow"), "within 20 s"),
         Arguments.of(
             new SSLHandshakeException("Received fatal alert: no_application_protocol"),
             "does not speak tributary/1"),

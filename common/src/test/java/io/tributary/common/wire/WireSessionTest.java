@@ -125,7 +125,7 @@ class WireSessionTest extends SessionOnTestClock {
     assertThat(channel.isOpen()).isFalse();
     assertThat(log.lines())
         .containsExactly(
-            "peer at 10.0.0.1:4711: never connected: did not finish TLS and hello within 20000 ms");
+            "peer at 10.0.0.1:4711: never connected: did not finish TLS and hello within 20 s");
   }
 
   @Test
@@ -157,7 +157,7 @@ class WireSessionTest extends SessionOnTestClock {
     assertThat(channel.isOpen()).isTrue();
     pass(LIMITS.heartbeatIntervalMillis());
     assertThat(channel.isOpen()).isFalse();
-    assertThat(listener.closed).isCompletedWithValue("sent nothing for more than 30000 ms");
+    assertThat(listener.closed).isCompletedWithValue("sent nothing for more than 30 s");
     sent();
   }
 

@@ -28,7 +28,13 @@ import java.util.stream.Stream;
 public final class BestRound {
   /** Stands where the scores of a private job would. */
   public static final String PRIVATE =
-      "accuracy: not reported: private. The validation loss has noise, much of it at small sites";
+      "The loss is the only score of a private job. It has noise, most of all at small sites.";
+
+  /** Begins each line of a remark that is a warning. */
+  public static final String WARNING = "warning: ";
+
+  /** Begins the one note on a job that is no warning. */
+  public static final String KEPT = "The job kept its best checkpoint: ";
 
   private final JobSpec job;
   private final Convergence convergence;
@@ -175,7 +181,7 @@ public final class BestRound {
         : convergence.warning();
   }
 
-  /** What people should know of a completed job's loss; null if nothing. */
+  /** What people should know of a completed job's loss, a line for each point; null if nothing. */
   public String remark(boolean completed) {
     if (completed && job.protectsRecords() && !job.evaluatesOnTest()) {
       return PRIVATE;
@@ -186,9 +192,9 @@ public final class BestRound {
     if (!completed || best == null) {
       return null;
     }
-    return Stream.of(earlierBest(), notConverged().map(why -> "warning: " + why).orElse(null))
+    return Stream.of(earlierBest(), notConverged().map(why -> WARNING + why).orElse(null))
         .filter(Objects::nonNull)
-        .reduce((one, other) -> one + "; " + other)
+        .reduce((one, other) -> one + "\n" + other)
         .orElse(null);
   }
 
@@ -198,7 +204,7 @@ public final class BestRound {
       return List.of();
     }
     String kept =
-        "The job kept its best checkpoint: "
+        KEPT
             + (best.round() > 0
                 ? "round " + best.round()
                 : best.outcome().equals(Exchanges.SOLVED)
@@ -232,16 +238,13 @@ public final class BestRound {
     String losses =
         String.format(
                 Locale.ROOT,
-                "round %d had the best validation loss, %.4f",
+                "Round %d had the best validation loss, %.4f",
                 best.round(),
                 best.heldOut().loss())
             + (latest.heldOut().loss() == null
                 ? ""
                 : String.format(
-                    Locale.ROOT,
-                    " beside %.4f of round %d",
-                    latest.heldOut().loss(),
-                    latest.round()));
+                    Locale.ROOT, "; round %d had %.4f", latest.round(), latest.heldOut().loss()));
     boolean looksWorse =
         latest.heldOut().loss() != null && latest.heldOut().loss() < best.heldOut().loss();
     return losses
@@ -249,10 +252,10 @@ public final class BestRound {
             ? " (rounds are compared on the same sites, and within the job's bounds)"
             : "")
         + (job.keep() == JobSpec.Keep.BEST
-            ? ": its model is the finished one"
+            ? ". The job kept the best model."
             : job.local() != null && job.local().classWeights() != null
-                ? ": that loss ignores the class weights, and the last round counts"
-                : ": the last round counts, unless the job says keep: best")
-        + otherScorers().map(how -> "; " + how).orElse("");
+                ? ". That loss ignores the class weights, so the job kept the last model."
+                : ". The job kept the last model; with `keep: best` it keeps the best.")
+        + otherScorers().map(how -> "\n" + WARNING + how).orElse("");
   }
 }

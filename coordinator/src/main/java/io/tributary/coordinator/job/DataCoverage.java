@@ -90,6 +90,12 @@ public final class DataCoverage {
                         : ""));
   }
 
+  /** Whether a note on a job is one of {@link #planned}, which inform and do not warn. */
+  public static boolean isPlan(String note) {
+    return Stream.of("The job makes ", "The job reads ", "In each of its rounds", "Over all rounds")
+        .anyMatch(note::startsWith);
+  }
+
   private String encoded() {
     int most = Exchanges.mostSites(job);
     return sizes.size() > most ? "the records of up to " + sites(most) : "all records";
@@ -230,7 +236,7 @@ public final class DataCoverage {
     }
     return job.protectsRecords()
         ? "DP-SGD draws its batches at random"
-        : "local.epochs in place of local.steps reads all of a site's";
+        : "set local.epochs in place of local.steps to read them all";
   }
 
   private double unread(String site) {
@@ -284,9 +290,10 @@ public final class DataCoverage {
     return count == 1 ? "once" : count + " times";
   }
 
-  /** Appends lines to a summary's remark, which is null if there is nothing to say. */
-  public static @Nullable String appended(@Nullable String remark, List<String> lines) {
-    return Stream.concat(Stream.ofNullable(remark), lines.stream())
+  /** Appends warnings to a summary's remark, which is null if there is nothing to say. */
+  public static @Nullable String appended(@Nullable String remark, List<String> warnings) {
+    return Stream.concat(
+            Stream.ofNullable(remark), warnings.stream().map(text -> BestRound.WARNING + text))
         .reduce((one, other) -> one + "\n" + other)
         .orElse(null);
   }

@@ -12,6 +12,7 @@ import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.receipts.StatementException;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.CrashPoint;
+import io.tributary.common.time.Durations;
 import io.tributary.common.time.Timeout;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.ProtocolException;
@@ -647,9 +648,9 @@ public final class JobRunner {
       context.gateway().needChanged();
       isAnswering = true;
       LOG.info(
-          "job={} waits up to {} ms for its members {}",
+          "job={} waits up to {} for its members {}",
           context.runId(),
-          rules.startWaitMillis(),
+          Durations.ofMillis(rules.startWaitMillis()),
           missingMembers());
       cancelGathering =
           context
@@ -660,8 +661,9 @@ public final class JobRunner {
                     if (!isHalted()) {
                       end(
                           JobState.FAILED,
-                          "the members %s did not connect within %s ms with a client that can mask: start them, or change privacy.members"
-                              .formatted(missingMembers(), rules.startWaitMillis()));
+                          "the members %s did not connect within %s with a client that can mask: start them, or change privacy.members"
+                              .formatted(
+                                  missingMembers(), Durations.ofMillis(rules.startWaitMillis())));
                     }
                   });
       return;
@@ -701,11 +703,11 @@ public final class JobRunner {
               && connected.size() < initialQuorum) {
             end(
                 JobState.FAILED,
-                "only %s of at least %s sites connected within %s ms%s"
+                "only %s of at least %s sites connected within %s%s"
                     .formatted(
                         connected.size(),
                         rules.quorum(),
-                        rules.startWaitMillis(),
+                        Durations.ofMillis(rules.startWaitMillis()),
                         absent.isEmpty() ? "" : OneLine.of(", not counting " + absentSites())));
           } else {
             nextRound();

@@ -1,6 +1,7 @@
 package io.tributary.coordinator.job;
 
 import io.tributary.common.config.OneLine;
+import io.tributary.common.time.Durations;
 import io.tributary.common.time.Timeout;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.ProtocolException;
@@ -159,10 +160,10 @@ abstract class Phase {
     pausesMillis.forEach(
         (site, millis) ->
             LOG.warn(
-                "job={} site={} made no progress for {} ms: its task is given up",
+                "job={} site={} made no progress for {}: its task is given up",
                 context.runId(),
                 site,
-                millis));
+                Durations.ofMillis(millis)));
     happened(new RoundEvent.Stalled(context.now(), pausesMillis));
   }
 

@@ -1,7 +1,7 @@
 package io.tributary.coordinator.job;
 
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.page.Sheet;
+import io.tributary.common.time.Durations;
 import io.tributary.common.time.Timeout;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.ledger.JobRow;
@@ -63,7 +63,7 @@ final class SlowSites {
 
   private static String left(String certainty, OptionalLong millis) {
     return millis.isPresent()
-        ? certainty + " " + Sheet.duration(Math.max(1, millis.getAsLong() / 1_000)) + " left"
+        ? certainty + " " + Durations.roughly(Math.max(1, millis.getAsLong() / 1_000)) + " left"
         : "time left unknown";
   }
 

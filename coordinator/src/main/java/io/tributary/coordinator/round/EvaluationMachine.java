@@ -1,5 +1,6 @@
 package io.tributary.coordinator.round;
 
+import io.tributary.common.time.Durations;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.round.EvaluationState.Evaluating;
 import io.tributary.coordinator.round.EvaluationState.Finished;
@@ -95,7 +96,8 @@ public final class EvaluationMachine {
     }
     if (connected.isEmpty()) {
       return new Finished(
-          "no site was connected within " + plan.gatherMillis() + " ms", SiteTasks.EMPTY);
+          "no site was connected within " + Durations.ofMillis(plan.gatherMillis()),
+          SiteTasks.EMPTY);
     }
     Map<SiteName, SiteTask> tasks = new HashMap<>();
     for (SiteName site : connected) {

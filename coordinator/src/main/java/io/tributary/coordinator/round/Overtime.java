@@ -1,5 +1,6 @@
 package io.tributary.coordinator.round;
 
+import io.tributary.common.time.Durations;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -36,6 +37,6 @@ public record Overtime(int neededResults) {
   String passed(String deadline, long deadlineMillis, long elapsedMillis) {
     return neededResults > 0 && elapsedMillis >= LIMIT_MILLIS
         ? "the limit of " + LIMIT_DAYS + " days for slow sites passed"
-        : "the " + deadline + " of " + deadlineMillis + " ms passed";
+        : "the " + deadline + " of " + Durations.ofMillis(deadlineMillis) + " passed";
   }
 }

@@ -1,6 +1,7 @@
 package io.tributary.coordinator.round;
 
 import io.tributary.common.random.CounterRandom;
+import io.tributary.common.time.Durations;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.round.RoundEffect.Conclude;
 import io.tributary.coordinator.round.RoundEffect.Contribution;
@@ -251,15 +252,18 @@ public final class RoundMachine {
     if (now - sinceMillis >= plan.startWaitMillis()) {
       String reason =
           lackingMembers > 0
-              ? "%s members with their keys are needed, but within %s ms only these were there: %s"
+              ? "%s members with their keys are needed, but within %s only these were there: %s"
                   .formatted(
                       plan.masks().orElseThrow().threshold(),
-                      plan.startWaitMillis(),
+                      Durations.ofMillis(plan.startWaitMillis()),
                       plan.masks().orElseThrow().members().stream()
                           .filter(site -> roster.connected().contains(site))
                           .toList())
-              : "only %s of at least %s sites could take part within %s ms"
-                  .formatted(retained + eligible, plan.quorum(), plan.startWaitMillis());
+              : "only %s of at least %s sites could take part within %s"
+                  .formatted(
+                      retained + eligible,
+                      plan.quorum(),
+                      Durations.ofMillis(plan.startWaitMillis()));
       // No site is at work, and there is nothing to record: the attempt was not opened.
       return new Aborted(roster, reason, true, now, roster.retained());
     }
@@ -412,22 +416,20 @@ public final class RoundMachine {
     Roster next = roster;
     String closing;
     if (durable >= plan.cohort()) {
-      closing =
-          "the cohort of "
-              + plan.cohort()
-              + (plan.cohort() == 1 ? " update" : " updates")
-              + " was complete";
+      closing = "the round had its " + (durable == 1 ? "update" : durable + " updates");
     } else if (overdue) {
-      closing = plan.overtime().passed("deadline", plan.deadlineMillis(), elapsedMillis);
+      closing =
+          plan.overtime().passed("deadline", plan.deadlineMillis(), elapsedMillis)
+              + ", and "
+              + arrived(durable);
       next = overdue(roster, tasks, effects);
     } else if (tasks.working() == 0) {
-      closing = "no selected site was still working";
+      closing = arrived(durable) + ", and no more were expected";
     } else if (tasks.waitedFor() == 0 && durable >= plan.quorum()) {
-      closing = "the round stopped waiting for sites that had stalled,";
+      closing = "the round stopped waiting for stalled sites, and " + arrived(durable);
     } else {
       return new Collecting(roster, found.startedMillis(), tasks, inOvertime);
     }
-    closing += " with " + durable + (durable == 1 ? " update" : " updates");
     if (plan.asksLostSitesAgain()
         && durable < plan.cohort()
         && roster.attempt() < MAX_ATTEMPTS_FOR_ALL_SITES
@@ -435,7 +437,7 @@ public final class RoundMachine {
       return abort(next.excusing(), now, closing, false, tasks, effects);
     }
     if (durable < plan.quorum()) {
-      String reason = closing + " of a quorum of " + plan.quorum();
+      String reason = closing + "; the quorum is " + plan.quorum();
       Roster counted = excuses(roster.attempt(), tasks) ? next.excusing() : next;
       boolean last =
           isLast(roster, tasks)
@@ -453,6 +455,11 @@ public final class RoundMachine {
       return aborted;
     }
     return close(next, now, closing, tasks, effects);
+  }
+
+  private String arrived(int updates) {
+    return (updates == 0 ? "no update" : updates + " of " + plan.cohort() + " updates")
+        + " had arrived";
   }
 
   /**
@@ -544,7 +551,8 @@ public final class RoundMachine {
     }
     if (event.nowMillis() - state.sinceMillis() >= plan.aggregationLimitMillis()) {
       String reason =
-          "folding and publishing took more than " + plan.aggregationLimitMillis() + " ms";
+          "aggregating and publishing the model took more than "
+              + Durations.ofMillis(plan.aggregationLimitMillis());
       return abort(roster, event.nowMillis(), reason, true, state.tasks(), effects);
     }
     answer(state.tasks(), event, effects);

@@ -1,5 +1,6 @@
 package io.tributary.coordinator.round;
 
+import io.tributary.common.time.Durations;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -60,8 +61,8 @@ public record SiteTask(
     return isAway() && nowMillis - lostAtMillis.getAsLong() >= graceMillis
         ? with(
             new SiteState.Dropped(
-                "disconnected while %s and not back within the rejoin grace of %s ms"
-                    .formatted(state.label(), graceMillis)))
+                "it disconnected while %s, and did not return within %s"
+                    .formatted(activity(), Durations.ofMillis(graceMillis))))
         : this;
   }
 
@@ -81,7 +82,9 @@ public record SiteTask(
 
   /** The task is given up, because it has stood still for so long. */
   SiteTask stalled(long pauseMillis) {
-    return with(new SiteState.Late("no progress for " + pauseMillis + " ms while " + activity()));
+    return with(
+        new SiteState.Late(
+            "it made no progress for " + Durations.ofMillis(pauseMillis) + " while " + activity()));
   }
 
   /** The task's end when its round closes without it. */
@@ -90,8 +93,10 @@ public record SiteTask(
       return this;
     }
     return lostAtMillis.isPresent()
-        ? with(new SiteState.Dropped("disconnected while " + activity() + " when " + closing))
-        : with(new SiteState.Late("still " + activity() + " when " + closing));
+        ? with(
+            new SiteState.Dropped(
+                "it disconnected while " + activity() + ", and was still away when " + closing))
+        : with(new SiteState.Late("it was still " + activity() + " when " + closing));
   }
 
   /** Whether it may still bring a result: a dropped site can rejoin, or its upload was complete. */

@@ -6,6 +6,7 @@ import io.tributary.common.runtime.ChildLog;
 import io.tributary.common.runtime.Daemons;
 import io.tributary.common.runtime.LineReader;
 import io.tributary.common.store.Json;
+import io.tributary.common.time.Durations;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -70,8 +71,8 @@ public final class WorkerProcess implements Tasks.Worker {
     } catch (TimeoutException e) {
       throw UserErrorException.failed(
           "it was given up after "
-              + order.limit().toMinutes()
-              + " minutes: try again, or use the command line",
+              + Durations.of(order.limit())
+              + ": try again, or use the command line",
           e);
     } finally {
       end(process);

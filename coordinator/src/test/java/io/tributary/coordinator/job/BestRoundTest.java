@@ -58,7 +58,7 @@ class BestRoundTest {
     assertThat(best.remark(true)).isNull();
     best.add(round(2, 2));
     assertThat(best.kept(true).orElseThrow().round()).isEqualTo(2);
-    assertThat(best.remark(true)).contains("round 1 had the best", "keep: best");
+    assertThat(best.remark(true)).contains("Round 1 had the best", "keep: best");
   }
 
   @Test

@@ -122,8 +122,7 @@ class JobRunnerTest {
         .contains("update has " + 4 * (values + 1) + " bytes but " + values);
     assertThat(sites.get("unwilling").reason()).isEqualTo("declined by the site: not at night");
     assertThat(sites.get("mute").state()).isEqualTo("late");
-    assertThat(sites.get("mute").reason())
-        .contains("still expected to answer", "deadline of 10000 ms");
+    assertThat(sites.get("mute").reason()).contains("still expected to answer", "deadline of 10 s");
     RoundRecord.HeldOut heldOut = world.records().get(1).heldOut();
     assertThat(heldOut.exampleCount()).isEqualTo(500);
     assertThat(world.spool).isEmptyDirectory();
@@ -254,7 +253,7 @@ class JobRunnerTest {
     World world = new World(home, World.job(1, World.rules(2, 2, 1)));
     JobSummary summary = world.play();
     assertThat(summary.outcome()).isEqualTo("failed");
-    assertThat(summary.reason()).isEqualTo("only 0 of at least 2 sites connected within 3000 ms");
+    assertThat(summary.reason()).isEqualTo("only 0 of at least 2 sites connected within 3 s");
     assertThat(summary.seconds()).isEqualTo(3.0);
   }
 

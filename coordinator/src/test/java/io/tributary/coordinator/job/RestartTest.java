@@ -105,7 +105,8 @@ class RestartTest {
 
     RoundRecord record = world.records().get(1);
     assertThat(record.outcome()).isEqualTo("committed");
-    assertThat(record.reason()).isEqualTo("the deadline of 10000 ms passed with 1 update");
+    assertThat(record.reason())
+        .isEqualTo("the deadline of 10 s passed, and 1 of 2 updates had arrived");
     assertThat(started[0]).isBetween(3_000L, 5_000L);
     AttemptRow row = world.ledger.attempt(world.run.runId(), 1).orElseThrow();
     assertThat(row.elapsedMillis()).isEqualTo(10_000);

@@ -182,7 +182,7 @@ class SlowSiteTest {
   void aRoundWithItsQuorumClosesAtTheDefaultDeadline() {
     slow(TaskId.Kind.TRAIN, both().quorum(1));
 
-    assertThat(completed().reason()).startsWith("the deadline of 600000 ms passed");
+    assertThat(completed().reason()).startsWith("the deadline of 10 min passed");
     assertThat(world.delays).isEmpty();
   }
 
@@ -206,7 +206,9 @@ class SlowSiteTest {
   void aSiteThatHangsInOvertimeIsGivenUp() {
     slow(TaskId.Kind.TRAIN, both().maxAttempts(1)).hangsAfter = 40;
 
-    assertThat(world.play().reason()).startsWith(JobRow.STRANDED).contains("slow: no progress");
+    assertThat(world.play().reason())
+        .startsWith(JobRow.STRANDED)
+        .contains("slow: it made no progress");
     assertThat(world.nowMillis()).isBetween(30 * MINUTE, 31 * MINUTE);
   }
 
@@ -214,7 +216,7 @@ class SlowSiteTest {
   void aStatedStallTimeHoldsForANeededSiteToo() {
     slow(TaskId.Kind.TRAIN, both().maxAttempts(1).stallMillis(MINUTE)).stepMillis = 2 * MINUTE;
 
-    assertThat(world.play().reason()).contains("slow: no progress");
+    assertThat(world.play().reason()).contains("slow: it made no progress");
   }
 
   @Test
@@ -223,7 +225,7 @@ class SlowSiteTest {
 
     assertThat(world.play().reason())
         .startsWith(JobRow.STRANDED)
-        .contains("slow: still training when the deadline of 600000 ms passed", "job resume");
+        .contains("slow: it was still training when the deadline of 10 min passed", "job resume");
     world.resume();
     world.runner.forgetRefusals();
     assertThat(world.play().reason()).startsWith(JobRow.STRANDED);
@@ -314,7 +316,7 @@ class SlowSiteTest {
     Slow slow = new Slow(TaskId.Kind.EVALUATE);
     world.connect(slow);
 
-    assertThat(world.play().reason()).startsWith(JobRow.STRANDED).contains("120000 ms passed");
+    assertThat(world.play().reason()).startsWith(JobRow.STRANDED).contains("2 min passed");
     world.resume();
     world.play();
     assertThat(slow.offers).hasSize(2);

@@ -65,7 +65,7 @@ class StalledSiteTest {
         .extracting(TaskOutcome::getCode)
         .containsOnly(OutcomeCode.OUTCOME_CODE_LATE);
     assertThat(mute.outcomes.get(0).getReason())
-        .isEqualTo("no progress for 60000 ms while expected to answer");
+        .isEqualTo("it made no progress for 60 s while expected to answer");
   }
 
   @Test
@@ -91,7 +91,7 @@ class StalledSiteTest {
         .satisfies(
             site ->
                 assertThat(site.reason())
-                    .matches("no progress for [67]\\d{4} ms while expected to answer"));
+                    .matches("it made no progress for ([67]\\d|80) s while expected to answer"));
   }
 
   @Test
@@ -153,7 +153,7 @@ class StalledSiteTest {
         .as("four evaluations later it is selected like others, once")
         .extracting(RoundRecord::round)
         .containsExactly(1, 5);
-    assertThat(held.get(0).reason()).startsWith("the deadline of 600000 ms passed with ");
+    assertThat(held.get(0).reason()).startsWith("the deadline of 10 min passed, and ");
     assertThat(held.get(0).pace())
         .singleElement()
         .satisfies(

@@ -83,7 +83,7 @@ class EvaluationMachineTest {
     take(new RoundEvent.Began(0, Rounds.sites(0)));
     take(new RoundEvent.TimePassed(300));
     assertThat(state).isInstanceOf(Finished.class);
-    assertThat(((Finished) state).reason()).contains("within 300 ms");
+    assertThat(((Finished) state).reason()).contains("within 0.3 s");
   }
 
   @Test
@@ -129,7 +129,7 @@ class EvaluationMachineTest {
     assertThat(state).isInstanceOf(Finished.class);
     assertThat(state.tasks().get(site(0)).state()).isEqualTo(new SiteState.Reported(LOSS));
     assertThat(state.tasks().get(site(1)).state())
-        .isEqualTo(new SiteState.Late("no progress for 600 ms while expected to answer"));
+        .isEqualTo(new SiteState.Late("it made no progress for 0.6 s while expected to answer"));
     assertThat(effects)
         .singleElement()
         .isInstanceOfSatisfying(

@@ -48,7 +48,7 @@ class RoundMachineTest {
         .satisfies(c -> assertThat(c.outcome()).isEqualTo(Outcome.LATE));
     assertThat(play.effects(Offer.class)).containsExactly(new Offer(others.first(), 1));
     assertThat(play.state.tasks().get(mute).state().reason())
-        .isEqualTo("no progress for 6000 ms while expected to answer");
+        .isEqualTo("it made no progress for 6 s while expected to answer");
   }
 
   @Test
@@ -167,7 +167,10 @@ class RoundMachineTest {
     assertThat(play.effects(WakeAt.class)).containsExactly(new WakeAt(Rounds.GRACE_MILLIS));
     assertThat(play.after(Rounds.GRACE_MILLIS - 1).state).isInstanceOf(Collecting.class);
     assertThat(play.after(1).state).isInstanceOf(Aggregating.class);
-    assertThat(play.siteState(2).reason()).contains("rejoin grace of 1000 ms");
+    assertThat(play.siteState(2).reason())
+        .isEqualTo("it disconnected while expected to answer, and did not return within 1 s");
+    assertThat(((Aggregating) play.state).closing())
+        .isEqualTo("2 of 3 updates had arrived, and no more were expected");
   }
 
   @Test
@@ -176,7 +179,8 @@ class RoundMachineTest {
     assertThat(play.state).isInstanceOf(Collecting.class);
     assertThat(play.after(1).state).isInstanceOf(Aggregating.class);
     assertThat(play.siteState(1).reason())
-        .contains("still expected to answer", "deadline of 10000 ms passed with 1 update");
+        .contains(
+            "still expected to answer", "deadline of 10 s passed, and 1 of 3 updates had arrived");
   }
 
   @Test
@@ -187,7 +191,11 @@ class RoundMachineTest {
         .isInstanceOfSatisfying(Aborted.class, aborted -> assertThat(aborted.last()).isFalse());
     assertThat(play.effects(RecordAttempt.class))
         .singleElement()
-        .satisfies(attempt -> assertThat(attempt.reason()).contains("1 update of a quorum of 2"));
+        .satisfies(
+            attempt ->
+                assertThat(attempt.reason())
+                    .isEqualTo(
+                        "the deadline of 10 s passed, and 1 of 2 updates had arrived; the quorum is 2"));
     assertThat(play.effects(Conclude.class))
         .singleElement()
         .returns(Outcome.WITHDRAWN, Conclude::outcome)
@@ -306,7 +314,7 @@ class RoundMachineTest {
             aborted -> {
               assertThat(aborted.last()).isTrue();
               assertThat(aborted.reason())
-                  .isEqualTo("only 1 of at least 2 sites could take part within 5000 ms");
+                  .isEqualTo("only 1 of at least 2 sites could take part within 5 s");
             });
   }
 

@@ -8,6 +8,7 @@ import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.FloatFile;
 import io.tributary.common.store.Json;
 import io.tributary.common.store.ScratchDirectory;
+import io.tributary.common.time.Durations;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.PrintWriter;
@@ -169,7 +170,10 @@ public final class Extensions {
           process.getOutputStream().close();
           if (!process.waitFor(LONGEST_SECONDS, TimeUnit.SECONDS)) {
             throw UserErrorException.failed(
-                file + " took more than " + LONGEST_SECONDS + " s, and was killed");
+                file
+                    + " took more than "
+                    + Durations.ofSeconds(LONGEST_SECONDS)
+                    + ", and was killed");
           }
         } catch (InterruptedException e) {
           Thread.currentThread().interrupt();

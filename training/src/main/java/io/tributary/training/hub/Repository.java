@@ -2,6 +2,7 @@ package io.tributary.training.hub;
 
 import io.tributary.common.config.OneLine;
 import io.tributary.common.store.Json;
+import io.tributary.common.time.Durations;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -177,8 +178,8 @@ final class Repository {
                 case 407 ->
                     "the proxy wants a valid login. State it as http://USER:PASSWORD@HOST:PORT";
                 case 429 ->
-                    "%s throttles these requests. Try again in %d s"
-                        .formatted(endpoint, Backoff.asked(response).toSeconds());
+                    "%s throttles these requests. Try again in %s"
+                        .formatted(endpoint, Durations.of(Backoff.asked(response)));
                 default -> "%s answers with HTTP %d. Try again later".formatted(endpoint, status);
               });
     };

@@ -3,6 +3,7 @@ package io.tributary.training.hub;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.system.HttpAddresses;
 import io.tributary.common.system.Proxies;
+import io.tributary.common.time.Durations;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.HttpURLConnection;
@@ -123,7 +124,7 @@ public final class Web {
     } catch (TimeoutException | ExecutionException e) {
       Throwable cause = e.getCause();
       if (cause == null || cause instanceof SocketTimeoutException) {
-        throw new SocketTimeoutException("no answer within " + deadline.toMillis() / 1e3 + " s");
+        throw new SocketTimeoutException("no answer within " + Durations.of(deadline));
       }
       throw new IOException(
           (cause instanceof UnknownHostException ? "unknown host " : "") + OneLine.of(cause),

@@ -6,6 +6,7 @@ import io.tributary.common.runtime.ChildLog;
 import io.tributary.common.runtime.Daemons;
 import io.tributary.common.store.FloatFile;
 import io.tributary.common.store.Json;
+import io.tributary.common.time.Durations;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -77,7 +78,9 @@ final class TorchProcess implements AutoCloseable {
       return answer;
     } catch (IOException e) {
       String how =
-          answered.getNow(true) ? ending() : "was silent for more than " + silenceMillis + " ms";
+          answered.getNow(true)
+              ? ending()
+              : "was silent for more than " + Durations.ofMillis(silenceMillis);
       close();
       LOG.warn(
           "trainer=pytorch {} ({}); last on its standard error: {}",

@@ -17,7 +17,7 @@ class TorchRuntimeTest {
       delimiter = '|',
       value = {
         "read a; exit 3 | 50000 | exit code 3",
-        "read a; read b | 50 | silent for more than 50 ms",
+        "read a; read b | 50 | silent for more than 0.05 s",
         "read a; echo Welcome; read b | 50000 | broke its protocol",
         "read a; echo {\\\"floats\\\": 9}; read b | 50000 | broke its protocol",
         "read a; echo {\\\"refused\\\": \\\"lacks peft\\\"}; read b | 50000 | lacks peft"

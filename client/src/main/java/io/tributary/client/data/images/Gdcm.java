@@ -4,6 +4,7 @@ import static io.tributary.client.data.images.ImageLimits.require;
 
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.common.store.Sha256;
+import io.tributary.common.time.Durations;
 import java.io.File;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -128,7 +129,7 @@ final class Gdcm {
     try {
       require(
           process.waitFor(timeLimit.toMillis(), TimeUnit.MILLISECONDS),
-          "GDCM has not decoded a frame of it within " + timeLimit.toSeconds() + " s");
+          "GDCM has not decoded a frame of it within " + Durations.of(timeLimit));
       return process.exitValue();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

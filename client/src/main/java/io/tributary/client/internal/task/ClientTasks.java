@@ -38,6 +38,7 @@ import io.tributary.common.receipts.StatementException;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.tensor.Layout;
+import io.tributary.common.time.Durations;
 import io.tributary.common.wire.ChunkReadException;
 import io.tributary.common.wire.ChunkSet;
 import io.tributary.common.wire.ClientMessages;
@@ -377,12 +378,12 @@ public final class ClientTasks {
   }
 
   private void giveUp(String what) {
-    long millis = setup.sessionBounds().replyMillis();
-    LOG.warn("{} for {} ms: connecting anew", what, millis);
+    String time = Durations.ofMillis(setup.sessionBounds().replyMillis());
+    LOG.warn("{} for {}: connecting anew", what, time);
     if (waitingOffer != null) {
       told.unanswered++;
     }
-    hangUp(RefusalCode.REFUSAL_CODE_PROTOCOL_ERROR, what + " for " + millis + " ms");
+    hangUp(RefusalCode.REFUSAL_CODE_PROTOCOL_ERROR, what + " for " + time);
   }
 
   private void await(String complaint) {

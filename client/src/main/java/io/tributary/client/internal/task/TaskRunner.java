@@ -7,6 +7,7 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.runtime.Daemons;
+import io.tributary.common.time.Durations;
 import io.tributary.common.wire.TaskId;
 import io.tributary.training.backend.GpuFullException;
 import java.io.IOException;
@@ -183,14 +184,18 @@ public final class TaskRunner implements TaskExecutor {
       waiting = null;
       ticket.thread.interrupt();
     }
-    LOG.error("{} did not stop within {} ms of its cancellation", ticket.name, cancelBoundMillis);
+    LOG.error(
+        "{} did not stop within {} of its cancellation",
+        ticket.name,
+        Durations.ofMillis(cancelBoundMillis));
     if (dropped != null) {
       dropped.end(new Ending.Refused<>(stuckReason()));
     }
   }
 
   private String stuckReason() {
-    return "the previous task's training did not stop within " + cancelBoundMillis + " ms";
+    return "the previous task's training did not stop within "
+        + Durations.ofMillis(cancelBoundMillis);
   }
 
   /** One piece of work, from submission to its end. */

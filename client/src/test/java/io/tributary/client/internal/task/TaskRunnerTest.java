@@ -148,7 +148,7 @@ final class TaskRunnerTest {
     submit(control -> "second");
 
     assertThat(awaitEnding())
-        .isEqualTo(new Ending.Refused<>("the previous task's training did not stop within 200 ms"));
+        .isEqualTo(new Ending.Refused<>("the previous task's training did not stop within 0.2 s"));
     submit(control -> "third");
     assertThat(awaitEnding()).isInstanceOf(Ending.Refused.class);
 

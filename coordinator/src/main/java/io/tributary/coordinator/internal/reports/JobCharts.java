@@ -7,6 +7,7 @@ import io.tributary.common.page.Sheet.Chart;
 import io.tributary.common.page.Sheet.Point;
 import io.tributary.common.page.Sheet.Section;
 import io.tributary.common.page.Sheet.Series;
+import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.coordinator.job.RoundRecord;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -200,7 +201,7 @@ final class JobCharts {
             site.site(), site.state() + " in round " + record.round() + ": " + site.reason());
       }
     }
-    if (record.heldOut() != null && record.heldOut().loss() != null) {
+    if (ShownLoss.of(job, record) != null) {
       line(LOSS)
           .add(new Point(record.round(), record.heldOut().loss(), judges.equals(judgedBefore)));
       if (JobFigures.score(record) != null) {

@@ -7,7 +7,6 @@ import static io.tributary.common.page.Sheet.row;
 import io.tributary.common.analysis.report.ScoreSections;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.Objective;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.JobYaml;
@@ -22,6 +21,7 @@ import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.views.ScoredSites;
+import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.coordinator.internal.views.SiteShares;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.JobMasks;
@@ -101,20 +101,16 @@ public final class JobFigures {
     return facts(
         job.keep() == JobSpec.Keep.BEST && kept.isPresent()
             ? loss + " of round " + kept.get().round()
-            : job.protectsRecords() && !job.evaluatesOnTest() ? loss + ", with noise" : loss,
-        kept.map(record -> record.heldOut().loss()).map(JobFigures::large).orElse(null),
+            : ShownLoss.isNoisy(job) ? loss + ", with noise" : loss,
+        kept.map(record -> ShownLoss.of(job, record)).map(JobFigures::large).orElse(null),
         "F1",
         scores.map(Scores::f1).map(JobFigures::large).orElse(null),
         "precision",
         scores.map(Scores::precision).map(JobFigures::large).orElse(null),
         "recall",
         scores.map(Scores::recall).map(JobFigures::large).orElse(null),
-        job.protectsRecords() && job.objective() == Objective.REGRESSION
-            ? "RMSE and MAE"
-            : "accuracy",
-        job.protectsRecords()
-            ? "not reported: private"
-            : scores.map(of -> withInterval(of.accuracy(), of.accuracyInterval())).orElse(null),
+        "accuracy",
+        scores.map(of -> withInterval(of.accuracy(), of.accuracyInterval())).orElse(null),
         "the model is",
         scores.map(Scores::againstMajority).orElse(null),
         "AUC",
@@ -254,9 +250,7 @@ public final class JobFigures {
                         Cell.of(record.outcome(), look(record.outcome())),
                         updates(record),
                         record.sites().size(),
-                        record.heldOut() == null || job.asksStatistics()
-                            ? null
-                            : record.heldOut().loss(),
+                        ShownLoss.of(job, record),
                         score(record),
                         Optional.ofNullable(record.heldOut())
                             .map(RoundRecord.HeldOut::scores)

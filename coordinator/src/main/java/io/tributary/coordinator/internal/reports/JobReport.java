@@ -86,7 +86,8 @@ public final class JobReport {
             .resolve("events.out.tfevents.0.tributary");
     List<Section> sections = new ArrayList<>(sheet(about).sections());
     sections.addAll(1, results);
-    return new Sheet(sections).write(html, replace, Map.of(events, TensorBoardEvents.of(history)));
+    return new Sheet(sections)
+        .write(html, replace, Map.of(events, TensorBoardEvents.of(row.spec(), history)));
   }
 
   private Cell state(JobFigures figures) {

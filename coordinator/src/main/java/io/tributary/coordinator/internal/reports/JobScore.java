@@ -11,6 +11,7 @@ import io.tributary.common.store.Json;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.views.JobResults;
 import io.tributary.coordinator.internal.views.JobViews;
+import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.LedgerException;
@@ -105,7 +106,7 @@ public record JobScore(
                 new JobScore(
                     JobFigures.scoreName(job),
                     JobFigures.score(record),
-                    record.heldOut().loss(),
+                    ShownLoss.of(job, record),
                     job.protectsRecords(),
                     caveat(record.heldOut().scores())));
   }

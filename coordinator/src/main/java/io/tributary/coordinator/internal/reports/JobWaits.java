@@ -2,6 +2,7 @@ package io.tributary.coordinator.internal.reports;
 
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.page.Sheet;
+import io.tributary.common.time.Durations;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.scheduling.Membership;
 import io.tributary.coordinator.internal.views.JobViews;
@@ -91,9 +92,9 @@ final class JobWaits {
     return "It goes on by itself when enough sites can take part."
         + (status.waiting() == null
             ? ""
-            : " It gives up in "
-                + Sheet.duration(status.waiting().millisLeft() / 1_000)
-                + ", unless you pause it.");
+            : " It waits for another "
+                + Durations.roughly(status.waiting().millisLeft() / 1_000)
+                + " at most. If you need longer, pause it.");
   }
 
   private static List<String> lacking(JobView view, JobStatus status) {

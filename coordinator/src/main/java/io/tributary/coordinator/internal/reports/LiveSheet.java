@@ -11,6 +11,7 @@ import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Cell;
 import io.tributary.common.page.Sheet.Look;
 import io.tributary.common.page.Sheet.Section;
+import io.tributary.common.time.Durations;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.scheduling.Sites;
@@ -223,7 +224,7 @@ public final class LiveSheet {
     return seconds.length == 0
         ? "not known yet"
         : "about "
-            + Sheet.duration(
+            + Durations.roughly(
                 (long) Math.ceil(seconds[seconds.length / 2] * (job.rounds() - view.round())));
   }
 

@@ -7,6 +7,7 @@ import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Cell;
 import io.tributary.common.page.Sheet.Look;
 import io.tributary.common.page.Sheet.Section;
+import io.tributary.common.time.Durations;
 import io.tributary.coordinator.internal.scheduling.Sites;
 import io.tributary.coordinator.job.JobStatus;
 import java.util.ArrayList;
@@ -62,7 +63,7 @@ final class LiveTables {
                           : connected && word.seconds() < QUIET_SECONDS
                               ? Cell.of("just now", Look.GOOD)
                               : Cell.of(
-                                  Sheet.duration(word.seconds()) + " ago",
+                                  Durations.roughly(word.seconds()) + " ago",
                                   connected ? Look.WARN : absent),
                       site.total() == null ? null : Cell.progress(site.done(), site.total()),
                       site.reason() == null ? troubles.get(name) : site.reason()));

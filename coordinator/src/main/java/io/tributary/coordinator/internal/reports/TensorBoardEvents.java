@@ -1,6 +1,8 @@
 package io.tributary.coordinator.internal.reports;
 
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.page.tensorboard.Event;
+import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.coordinator.job.RoundRecord;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
@@ -18,7 +20,7 @@ final class TensorBoardEvents {
   private TensorBoardEvents() {}
 
   /** TensorFlow's Event messages, each between its length and masked CRC32Cs. */
-  static byte[] of(List<RoundRecord> history) {
+  static byte[] of(JobSpec job, List<RoundRecord> history) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     Consumer<Event.Builder> write =
         event -> {
@@ -57,7 +59,7 @@ final class TensorBoardEvents {
                               .addValueBuilder()
                               .setTag(tag)
                               .setSimpleValue(known.floatValue()));
-      scalar.accept("held-out/loss", record.heldOut().loss());
+      scalar.accept("held-out/loss", ShownLoss.of(job, record));
       Optional.ofNullable(record.heldOut().scores())
           .ifPresent(
               scores -> {

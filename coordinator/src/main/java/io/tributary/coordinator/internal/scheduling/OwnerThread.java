@@ -2,6 +2,7 @@ package io.tributary.coordinator.internal.scheduling;
 
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.runtime.Daemons;
+import io.tributary.common.time.Durations;
 import io.tributary.coordinator.job.Timer;
 import io.tributary.coordinator.ledger.LedgerException;
 import java.io.UncheckedIOException;
@@ -83,7 +84,8 @@ public final class OwnerThread implements Executor, Timer, AutoCloseable {
     thread.shutdownNow();
     try {
       if (!thread.awaitTermination(CLOSE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)) {
-        LOG.warn("the owner's thread did not end within {} ms", CLOSE_TIMEOUT_MILLIS);
+        LOG.warn(
+            "the owner's thread did not end within {}", Durations.ofMillis(CLOSE_TIMEOUT_MILLIS));
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -556,7 +556,7 @@ public final class ServedJobs implements Jobs {
           Kinds.with(summary, "outcome", ShownState.FAILED.toString()), "reason", row.reason());
     }
     List<String> lines = new ArrayList<>(absence(row).stream().toList());
-    if (active.membership().isDeployed()) {
+    if (active.membership().isDeployed() && row.state().isEnded()) {
       lines.addAll(views.notes(row, List::of));
     }
     return Kinds.with(summary, "remark", DataCoverage.appended(summary.remark(), lines));

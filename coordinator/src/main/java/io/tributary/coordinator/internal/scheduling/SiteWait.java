@@ -4,6 +4,7 @@ import io.tributary.common.audit.Audit;
 import io.tributary.common.base.Submission;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.RoundRules;
+import io.tributary.common.time.Durations;
 import io.tributary.common.time.Timeout;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.TaskId;
@@ -141,7 +142,9 @@ final class SiteWait {
     if (lastAnswers.isOver() || (outlook == Outlook.FAILS && blocked && !answers.awaitsAny())) {
       fail("");
     } else if (ownWait.isOver() || stewardWait.isOver()) {
-      fail(" within " + (ownWait.isOver() ? waitMillis : RoundRules.MAX_WAIT_MILLIS) + " ms");
+      fail(
+          " within "
+              + Durations.ofMillis(ownWait.isOver() ? waitMillis : RoundRules.MAX_WAIT_MILLIS));
     } else if (cohortWait.isOver()) {
       runner.startWithout(rules.cohort());
     } else if (takesAllSites) { // it has waited for its absent sites in the queue

@@ -9,6 +9,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.JobStudy;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.receipts.LogEntry;
+import io.tributary.common.time.Durations;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.ProtocolException;
@@ -275,8 +276,8 @@ public final class Sites {
               new SiteCheck(
                   null,
                   "no answer within "
-                      + CHECK_MILLIS
-                      + " ms: it may still be reading its data, ask again"));
+                      + Durations.ofMillis(CHECK_MILLIS)
+                      + ": it may still be reading its data, ask again"));
     }
     Runnable unusedCancel =
         timer.schedule(
@@ -444,10 +445,9 @@ public final class Sites {
     }
     if (brokeProtocol && violations.merge(site, 1, Integer::sum) >= MAX_VIOLATIONS) {
       LOG.warn(
-          "site={} keeps breaking the protocol: it gets no task until a connection has lasted {}"
-              + " ms",
+          "site={} keeps breaking the protocol: it gets no task until a connection has lasted {}",
           site,
-          PROBATION_MILLIS);
+          Durations.ofMillis(PROBATION_MILLIS));
       if (connected.addressOf(site).isEmpty()) {
         giveUpTasks(site);
       }

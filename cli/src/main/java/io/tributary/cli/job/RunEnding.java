@@ -1,0 +1,97 @@
+package io.tributary.cli.job;
+
+import io.tributary.common.config.OneLine;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Scores;
+import io.tributary.coordinator.internal.views.ShownLoss;
+import io.tributary.coordinator.job.BestRound;
+import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** The last lines of a run, before {@link NextSteps}: its result, and then each warning once. */
+@NullMarked
+public final class RunEnding {
+  private final List<String> results = new ArrayList<>();
+  private final Set<String> warnings = new LinkedHashSet<>();
+  private final Set<String> told = new LinkedHashSet<>();
+
+  /** Says how the job has ended. */
+  public void outcome(String job, String outcome, int rounds, @Nullable String reason) {
+    String after = rounds == 0 ? "" : " after " + rounds + (rounds == 1 ? " round" : " rounds");
+    result("job " + job + " " + outcome + after + (reason == null ? "" : " (" + reason + ")"));
+  }
+
+  /** Says how good the model is, by the scores that this job has. */
+  public void scores(
+      JobSpec job, @Nullable Double before, @Nullable Double after, @Nullable Scores scores) {
+    String data = job.evaluatesOnTest() ? "test" : "validation";
+    if (after != null && job.analysis() == null && !job.asksStatistics()) {
+      result(
+          "%s loss (lower is better): %s"
+              .formatted(
+                  data,
+                  before == null || job.rounds() == 0
+                      ? loss(job, after)
+                      : loss(job, before) + " before, " + loss(job, after) + " after"));
+    }
+    if (scores != null) {
+      result(data + ": " + scores.sentence());
+    }
+  }
+
+  private static String loss(JobSpec job, double loss) {
+    return ShownLoss.of(job, loss) == null
+        ? "hidden by noise"
+        : String.format(Locale.ROOT, "%.4f", loss);
+  }
+
+  /** Takes the remark of a job's summary, in which each warning has a line. */
+  public void remark(@Nullable String remark) {
+    for (String line : Objects.toString(remark, "").lines().toList()) {
+      if (line.startsWith(BestRound.WARNING)) {
+        warning(line.substring(BestRound.WARNING.length()));
+      } else {
+        result(line);
+      }
+    }
+  }
+
+  public void result(String line) {
+    results.add(line);
+  }
+
+  public void warning(String text) {
+    warnings.add(text);
+  }
+
+  /**
+   * Notes a warning that is printed while the run goes on. The ending points to it, and does not
+   * repeat it.
+   *
+   * @return whether it is new
+   */
+  public boolean isNews(String warning) {
+    return told.add(warning);
+  }
+
+  public void print(PrintWriter out) {
+    List<String> lines = new ArrayList<>(results);
+    warnings.stream()
+        .filter(warning -> !told.contains(warning))
+        .forEach(warning -> lines.add(BestRound.WARNING + warning));
+    if (!told.isEmpty()) {
+      lines.add("See also the " + (told.size() == 1 ? "warning" : "warnings") + " further up.");
+    }
+    if (!lines.isEmpty()) {
+      out.println();
+    }
+    lines.forEach(line -> out.println(OneLine.ofEach(line)));
+  }
+}

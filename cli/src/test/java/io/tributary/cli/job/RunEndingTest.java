@@ -1,0 +1,81 @@
+package io.tributary.cli.job;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tributary.common.job.JobSpec;
+import io.tributary.coordinator.job.BestRound;
+import io.tributary.coordinator.job.DataCoverage;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class RunEndingTest {
+  private static final String REGRESSION =
+      """
+      name: weights
+      rounds: 1
+      objective: regression
+      model: {preset: mlp}
+      data: {features: [{name: x, range: [0, 1]}], label: {name: y, range: [0, 1]}}
+      local: {learning-rate: 0.01, batch-size: 4, steps: 1}
+      round: {cohort: 1}
+      """;
+  private static final String DP_SGD = "privacy: {protect: record, epsilon: 1, delta: 1.0e-5}";
+
+  private final RunEnding ending = new RunEnding();
+
+  private List<String> lines() {
+    StringWriter out = new StringWriter();
+    ending.print(new PrintWriter(out));
+    return out.toString().strip().lines().toList();
+  }
+
+  @Test
+  void theResultComesFirstAndThenEachWarningOnceOnItsOwnLine() {
+    assertThat(ending.isNews("early")).isTrue();
+    assertThat(ending.isNews("early")).isFalse();
+    ending.warning("twice");
+    ending.outcome("weights", "completed", 1, null);
+    ending.scores(JobSpec.fromYaml(REGRESSION), 0.5, 0.0, null);
+    ending.remark(DataCoverage.appended("A note.", List.of("early", "twice", "last")));
+    assertThat(lines())
+        .containsExactly(
+            "job weights completed after 1 round",
+            "validation loss (lower is better): 0.5000 before, 0.0000 after",
+            "A note.",
+            "warning: twice",
+            "warning: last",
+            "See also the warning further up.");
+  }
+
+  @Test
+  void aPrivateRegressionNamesNoAccuracyAndNoLossThatNoiseHasCutOff() {
+    JobSpec job = JobSpec.fromYaml(REGRESSION + DP_SGD);
+    ending.scores(job, 0.5, 0.0, null);
+    ending.remark(new BestRound(job, List.of()).remark(true));
+    assertThat(String.join("\n", lines()))
+        .contains("0.5000 before, hidden by noise after", "only score of a private job")
+        .doesNotContain("accuracy", "not reported");
+  }
+
+  @Test
+  void statisticsHaveNoLoss() {
+    ending.scores(
+        JobSpec.fromYaml(
+            "{name: ages, objective: statistics, data: {columns: [age]}, round: {cohort: 2}}"),
+        0.0,
+        0.0,
+        null);
+    assertThat(lines()).isEmpty();
+  }
+
+  @Test
+  void whatAJobPlansToReadIsNoWarning() {
+    DataCoverage coverage =
+        new DataCoverage(JobSpec.fromYaml(REGRESSION + "update: {max-weight: 50}"));
+    coverage.addSite("north", 100);
+    assertThat(coverage.planned()).get().matches(DataCoverage::isPlan);
+    assertThat(coverage.cutWeights()).get().matches(note -> !DataCoverage.isPlan(note));
+  }
+}
