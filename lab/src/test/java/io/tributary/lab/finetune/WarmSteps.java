@@ -128,11 +128,11 @@ public final class WarmSteps {
     calls.put("widen in native memory", () -> kernels.widen(memory, 0, memory, 2 * VALUES, VALUES));
     calls.put("narrow", () -> kernels.narrow(x, 0, bits, VALUES));
     byte[] bytes = new byte[VALUES];
-    int[] sums = new int[VALUES];
+    int[] offsets = new int[VALUES];
     calls.put("hadamard", () -> kernels.hadamard(x, y, 64, VALUES));
     calls.put("maxAbs", () -> kernels.maxAbs(x, VALUES));
     calls.put("quantize", () -> kernels.quantize(x, 1, 0, bytes, VALUES));
-    calls.put("dequantize", () -> kernels.dequantize(sums, sums, 1, x, VALUES));
+    calls.put("dequantize", () -> kernels.dequantize(x, offsets, 1, VALUES));
     return calls;
   }
 

@@ -75,6 +75,6 @@ public interface Kernels {
   /** Writes the lowest byte of x · scale + zero, rounded to the nearest integer. */
   void quantize(float[] x, float scale, int zero, byte[] into, int n);
 
-  /** Writes (sums − offsets) · scale. */
-  void dequantize(int[] sums, int[] offsets, float scale, float[] into, int n);
+  /** Computes x = (x − offsets) · scale, where x holds the bits of integers at first. */
+  void dequantize(float[] x, int[] offsets, float scale, int n);
 }

@@ -214,9 +214,9 @@ class PlainKernels implements Kernels {
   }
 
   @Override
-  public void dequantize(int[] sums, int[] offsets, float scale, float[] into, int n) {
+  public void dequantize(float[] x, int[] offsets, float scale, int n) {
     for (int i = 0; i < n; i++) {
-      into[i] = (sums[i] - offsets[i]) * scale;
+      x[i] = (Float.floatToRawIntBits(x[i]) - offsets[i]) * scale;
     }
   }
 }

@@ -417,15 +417,15 @@ final class SimdKernels extends PlainKernels {
   }
 
   @Override
-  public void dequantize(int[] sums, int[] offsets, float scale, float[] into, int n) {
+  public void dequantize(float[] x, int[] offsets, float scale, int n) {
     if (n % LANES != 0) {
-      super.dequantize(sums, offsets, scale, into, n);
+      super.dequantize(x, offsets, scale, n);
       return;
     }
     for (int i = 0; i < n; i += LANES) {
       IntVector exact =
-          IntVector.fromArray(INTS, sums, i).sub(IntVector.fromArray(INTS, offsets, i));
-      ((FloatVector) exact.convertShape(I2F, FLOATS, 0)).mul(scale).intoArray(into, i);
+          ((IntVector) fromArray(FLOATS, x, i).reinterpretShape(INTS, 0)).sub(IntVector.fromArray(INTS, offsets, i));
+      ((FloatVector) exact.convertShape(I2F, FLOATS, 0)).mul(scale).intoArray(x, i);
     }
   }
 }

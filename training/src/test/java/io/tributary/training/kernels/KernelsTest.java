@@ -125,7 +125,7 @@ class KernelsTest {
       @ForAll @IntRange(min = 1, max = 40) int distance) {
     int n = 12 * distance;
     float[] x = draw(new Random(n), n);
-    int[] sums = new Random(n).ints(n, -9999, 9999).toArray();
+    int[] sums = new Random(n).ints(n, -9999, 9999).toArray(); // as floats, the negative ones are NaN
     for (Kernels kernels : BOTH) {
       float[] mixed = new float[n];
       float[] back = new float[n];
@@ -138,7 +138,8 @@ class KernelsTest {
 
       byte[] bytes = new byte[n];
       kernels.quantize(x, 20, 128, bytes, n);
-      kernels.dequantize(sums, IntStream.range(0, n).toArray(), 0.5f, back, n);
+      IntStream.range(0, n).forEach(i -> back[i] = Float.intBitsToFloat(sums[i]));
+      kernels.dequantize(back, IntStream.range(0, n).toArray(), 0.5f, n);
       assertThat(IntStream.range(0, n))
           .allMatch(i -> Byte.toUnsignedInt(bytes[i]) == 128 + Math.rint(20 * x[i]))
           .allMatch(i -> back[i] == (sums[i] - i) / 2f);

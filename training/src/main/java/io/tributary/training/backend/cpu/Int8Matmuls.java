@@ -3,7 +3,6 @@ package io.tributary.training.backend.cpu;
 import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.kernels.Simd;
 import java.nio.ByteBuffer;
-import java.nio.IntBuffer;
 import org.bytedeco.javacpp.BytePointer;
 import org.bytedeco.javacpp.IntPointer;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +18,7 @@ final class Int8Matmuls {
   private static final int MAX_ROWS = 512;
 
   private BytePointer inputs = new BytePointer(1L);
-  private IntPointer sums = new IntPointer(1L);
+  private final ScratchMatrices scratch = new ScratchMatrices();
   private final float[] scales = new float[MAX_ROWS];
 
   /**
@@ -28,12 +27,14 @@ final class Int8Matmuls {
    * @param start c itself, one row for all, or null for zeros
    */
   void multiply(Matrix a, Int8Weight weight, boolean forward, @Nullable Matrix start, Matrix c) {
-    reserve(a.columns, c.columns);
+    reserve(a.columns);
     int step = Matmuls.evenly(c.rows, MAX_ROWS);
     for (int first = 0; first < c.rows; first += step) {
       int count = Math.min(step, c.rows - first);
       Matrix tokens = a.rows(first, count);
       Matrix result = c.rows(first, count);
+      // An integer is as long as a float, so the sums can lie where the result will, which spares the cache.
+      Matrix sums = start == c ? scratch.take("sums", count, c.columns) : result;
       ComputeThreads.splitRows(
           count, a.columns, (from, to) -> quantize(tokens, weight, forward, from, to));
       ComputeThreads.split(
@@ -46,24 +47,19 @@ final class Int8Matmuls {
                   forward,
                   from * Matrix.LINE,
                   Math.min(c.columns, to * Matrix.LINE),
-                  c.columns));
+                  sums));
       ComputeThreads.splitRows(
           count,
           c.columns,
-          (from, to) -> dequantize(weight, forward, start == c ? result : start, result, from, to));
+          (from, to) -> dequantize(sums, weight, forward, start == c ? result : start, result, from, to));
     }
   }
 
-  private void reserve(int inner, int columns) {
+  private void reserve(int inner) {
     if (inputs.capacity() < (long) MAX_ROWS * inner) {
       BytePointer larger = new BytePointer((long) MAX_ROWS * inner);
       inputs.close();
       inputs = larger;
-    }
-    if (sums.capacity() < (long) MAX_ROWS * Matrix.stride(columns)) {
-      IntPointer larger = new IntPointer((long) MAX_ROWS * Matrix.stride(columns));
-      sums.close();
-      sums = larger;
     }
   }
 
@@ -85,7 +81,7 @@ final class Int8Matmuls {
   }
 
   private void sum(
-      Matrix tokens, Int8Weight weight, boolean forward, int from, int to, int columns) {
+      Matrix tokens, Int8Weight weight, boolean forward, int from, int to, Matrix sums) {
     BytePointer part =
         new BytePointer(weight.values).position(forward ? (long) from * tokens.columns : from);
     OneDnn.integerGemm(
@@ -96,24 +92,18 @@ final class Int8Matmuls {
         part,
         forward,
         weight.columnOffsets.length,
-        new IntPointer(sums).position(from),
-        Matrix.stride(columns));
+        new IntPointer(sums.columns(from, to - from).pointer()),
+        sums.stride);
   }
 
   private void dequantize(
-      Int8Weight weight, boolean forward, @Nullable Matrix start, Matrix c, int from, int to) {
+      Matrix sums, Int8Weight weight, boolean forward, @Nullable Matrix start, Matrix c, int from, int to) {
     Int8Row row = new Int8Row(c.columns);
-    IntBuffer memory = new IntPointer(sums).asBuffer();
-    int[] integers = new int[c.columns];
     float[] addend = new float[c.columns];
     for (int i = from; i < to; i++) {
-      memory.get(i * Matrix.stride(c.columns), integers);
+      sums.get(i, row.values);
       Simd.KERNELS.dequantize(
-          integers,
-          forward ? weight.rowOffsets : weight.columnOffsets,
-          scales[i],
-          row.values,
-          c.columns);
+          row.values, forward ? weight.rowOffsets : weight.columnOffsets, scales[i], c.columns);
       if (forward) {
         Vectors.multiply(row.values, weight.scales, c.columns);
       } else {
@@ -131,6 +121,6 @@ final class Int8Matmuls {
 
   void free() {
     inputs.close();
-    sums.close();
+    scratch.free();
   }
 }
