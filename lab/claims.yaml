@@ -12,36 +12,36 @@ sections:
     runs:
       - name: finetune
         seconds: 900
-        command: ./tributary bench finetune --threads 2 --precision int8 --turns <3|1 --eager-only> --output json
+        command: ./tributary bench finetune --threads 2 --precision auto --turns <3|1 --eager-only> --output json
         claims:
-          - {claim: "LoRA on conversations, SmolLM2-135M-Instruct, in int8", value: chat.int8.2.timeRatio,
-             ours: "{1000 / chat.int8.2.ours.tokensPerSecond} ms a token, loss {chat.int8.2.ours.loss}", beside: "{1000 / chat.int8.2.peer.tokensPerSecond} ms, loss {chat.int8.2.peer.loss} ({chat.int8.2.peer.name})"}
+          - {claim: "LoRA on conversations, SmolLM2-135M-Instruct", value: chat.auto.2.timeRatio,
+             ours: "{1000 / chat.auto.2.ours.tokensPerSecond} ms a token, loss {chat.auto.2.ours.loss}", beside: "{1000 / chat.auto.2.peer.tokensPerSecond} ms, loss {chat.auto.2.peer.loss} ({chat.auto.2.peer.name})"}
           - {claim: "… in float32", value: chat.float32.2.timeRatio,
              ours: "{1000 / chat.float32.2.ours.tokensPerSecond} ms a token, loss {chat.float32.2.ours.loss}", beside: "{1000 / chat.float32.2.peer.tokensPerSecond} ms, loss {chat.float32.2.peer.loss}"}
-          - {claim: "… peak memory", value: chat.int8.2.ours.peakBytes / chat.int8.2.peer.peakBytes,
-             ours: "{chat.int8.2.ours.peakBytes / 1e6} MB", beside: "{chat.int8.2.peer.peakBytes / 1e6} MB"}
-          - {claim: "LoRA on plain text, SmolLM2-135M-Instruct, in int8", value: plain.int8.2.timeRatio,
-             ours: "{1000 / plain.int8.2.ours.tokensPerSecond} ms a token, loss {plain.int8.2.ours.loss}", beside: "{1000 / plain.int8.2.peer.tokensPerSecond} ms, loss {plain.int8.2.peer.loss} ({plain.int8.2.peer.name})"}
+          - {claim: "… peak memory", value: chat.auto.2.ours.peakBytes / chat.auto.2.peer.peakBytes,
+             ours: "{chat.auto.2.ours.peakBytes / 1e6} MB", beside: "{chat.auto.2.peer.peakBytes / 1e6} MB"}
+          - {claim: "LoRA on plain text, SmolLM2-135M-Instruct", value: plain.auto.2.timeRatio,
+             ours: "{1000 / plain.auto.2.ours.tokensPerSecond} ms a token, loss {plain.auto.2.ours.loss}", beside: "{1000 / plain.auto.2.peer.tokensPerSecond} ms, loss {plain.auto.2.peer.loss} ({plain.auto.2.peer.name})"}
           - {claim: "… in float32", value: plain.float32.2.timeRatio,
              ours: "{1000 / plain.float32.2.ours.tokensPerSecond} ms a token, loss {plain.float32.2.ours.loss}", beside: "{1000 / plain.float32.2.peer.tokensPerSecond} ms, loss {plain.float32.2.peer.loss}"}
-          - {claim: "LoRA on short texts, MiniLM, in int8", value: texts.int8.2.timeRatio,
-             ours: "{1000 / texts.int8.2.ours.tokensPerSecond} ms a token, loss {texts.int8.2.ours.loss}", beside: "{1000 / texts.int8.2.peer.tokensPerSecond} ms, loss {texts.int8.2.peer.loss} ({texts.int8.2.peer.name})"}
+          - {claim: "LoRA on short texts, MiniLM", value: texts.auto.2.timeRatio,
+             ours: "{1000 / texts.auto.2.ours.tokensPerSecond} ms a token, loss {texts.auto.2.ours.loss}", beside: "{1000 / texts.auto.2.peer.tokensPerSecond} ms, loss {texts.auto.2.peer.loss} ({texts.auto.2.peer.name})"}
           - {claim: "… in float32", value: texts.float32.2.timeRatio,
              ours: "{1000 / texts.float32.2.ours.tokensPerSecond} ms a token, loss {texts.float32.2.ours.loss}", beside: "{1000 / texts.float32.2.peer.tokensPerSecond} ms, loss {texts.float32.2.peer.loss}"}
-          - {claim: "… peak memory", value: texts.int8.2.ours.peakBytes / texts.int8.2.peer.peakBytes,
-             ours: "{texts.int8.2.ours.peakBytes / 1e6} MB", beside: "{texts.int8.2.peer.peakBytes / 1e6} MB"}
-          - {claim: "LoRA on images, DINOv2-small, in int8", value: images.int8.2.timeRatio,
-             ours: "{1000 / images.int8.2.ours.tokensPerSecond} ms a token, loss {images.int8.2.ours.loss}", beside: "{1000 / images.int8.2.peer.tokensPerSecond} ms, loss {images.int8.2.peer.loss} ({images.int8.2.peer.name})"}
+          - {claim: "… peak memory", value: texts.auto.2.ours.peakBytes / texts.auto.2.peer.peakBytes,
+             ours: "{texts.auto.2.ours.peakBytes / 1e6} MB", beside: "{texts.auto.2.peer.peakBytes / 1e6} MB"}
+          - {claim: "LoRA on images, DINOv2-small", value: images.auto.2.timeRatio,
+             ours: "{1000 / images.auto.2.ours.tokensPerSecond} ms a token, loss {images.auto.2.ours.loss}", beside: "{1000 / images.auto.2.peer.tokensPerSecond} ms, loss {images.auto.2.peer.loss} ({images.auto.2.peer.name})"}
           - {claim: "… in float32", value: images.float32.2.timeRatio,
              ours: "{1000 / images.float32.2.ours.tokensPerSecond} ms a token, loss {images.float32.2.ours.loss}", beside: "{1000 / images.float32.2.peer.tokensPerSecond} ms, loss {images.float32.2.peer.loss}"}
-          - {claim: "… peak memory", value: images.int8.2.ours.peakBytes / images.int8.2.peer.peakBytes,
-             ours: "{images.int8.2.ours.peakBytes / 1e6} MB", beside: "{images.int8.2.peer.peakBytes / 1e6} MB"}
+          - {claim: "… peak memory", value: images.auto.2.ours.peakBytes / images.auto.2.peer.peakBytes,
+             ours: "{images.auto.2.ours.peakBytes / 1e6} MB", beside: "{images.auto.2.peer.peakBytes / 1e6} MB"}
           - {claim: "Full fine-tuning, MiniLM", value: full.float32.2.timeRatio,
              ours: "{1000 / full.float32.2.ours.tokensPerSecond} ms a token, loss {full.float32.2.ours.loss}", beside: "{1000 / full.float32.2.peer.tokensPerSecond} ms, loss {full.float32.2.peer.loss} ({full.float32.2.peer.name})"}
           - {claim: "… peak memory", value: full.float32.2.ours.peakBytes / full.float32.2.peer.peakBytes,
              ours: "{full.float32.2.ours.peakBytes / 1e6} MB", beside: "{full.float32.2.peer.peakBytes / 1e6} MB"}
-          - {claim: "LoRA with DP-SGD, MiniLM, in int8", value: dp-sgd.int8.2.timeRatio,
-             ours: "{1000 / dp-sgd.int8.2.ours.tokensPerSecond} ms a token, loss {dp-sgd.int8.2.ours.loss}", beside: "{1000 / dp-sgd.int8.2.peer.tokensPerSecond} ms, loss {dp-sgd.int8.2.peer.loss} ({dp-sgd.int8.2.peer.name})"}
+          - {claim: "LoRA with DP-SGD, MiniLM", value: dp-sgd.auto.2.timeRatio,
+             ours: "{1000 / dp-sgd.auto.2.ours.tokensPerSecond} ms a token, loss {dp-sgd.auto.2.ours.loss}", beside: "{1000 / dp-sgd.auto.2.peer.tokensPerSecond} ms, loss {dp-sgd.auto.2.peer.loss} ({dp-sgd.auto.2.peer.name})"}
           - {claim: "… in float32", value: dp-sgd.float32.2.timeRatio,
              ours: "{1000 / dp-sgd.float32.2.ours.tokensPerSecond} ms a token, loss {dp-sgd.float32.2.ours.loss}", beside: "{1000 / dp-sgd.float32.2.peer.tokensPerSecond} ms, loss {dp-sgd.float32.2.peer.loss}"}
           - {claim: "Generation, SmolLM2-135M-Instruct", value: generate.float32.2.timeRatio,
@@ -49,9 +49,9 @@ sections:
 
       - name: federation
         seconds: 180
-        command: ./tributary bench federation --precision int8 --rounds <10|1> --output json
+        command: ./tributary bench federation --rounds <10|1> --output json
         claims:
-          - {claim: "A whole LoRA job, MiniLM, two sites, ten rounds, in int8", value: ours.seconds / peer.seconds,
+          - {claim: "A whole LoRA job, MiniLM, two sites, ten rounds", value: ours.seconds / peer.seconds,
              ours: "{ours.seconds} s, loss {ours.loss}", beside: "{peer.seconds} s, loss {peer.loss} ({peer.name} with PEFT)"}
           - {claim: "… in float32", value: float32.seconds / peer.seconds,
              ours: "{float32.seconds} s, loss {float32.loss}", beside: "{peer.seconds} s, loss {peer.loss}"}
@@ -61,7 +61,7 @@ sections:
              ours: "{ours.upBytes / 1e6} MB ({ours.downBytes / 1e6})", beside: "{peer.upBytes / 1e6} MB ({peer.downBytes / 1e6})"}
     notes: |
       Every ratio on this page is our time, memory or bytes divided by those of the peer, so **lower is better**. Steps use two threads.
-      **The peer computes in float32.** A row in int8 needs [`precision: int8`](design/engines.md); the row in float32 below it compares equal arithmetic.
+      **The peer computes in float32.** Our LoRA rows have the default precision, [int8](design/engines.md#int8), and the row in float32 below each compares equal arithmetic.
       [The quality of the models](reference/fine-tuning-quality.md) has its own page. GPUs and bfloat16 are not measured.
 
       ## Method
@@ -69,7 +69,7 @@ sections:
       ```
       python3 -m venv peers && peers/bin/pip install -r lab/peers/requirements.txt
       export TRIBUTARY_PEER_PYTHON=$PWD/peers/bin/python
-      ./tributary bench finetune      # also one thread, auto and bfloat16
+      ./tributary bench finetune      # also one thread, and bfloat16
       ./tributary bench federation
       ./tributary bench all --report  # writes this page; --only RUN measures one run again
       ```
