@@ -48,12 +48,13 @@ class Federation(ExitStack[bool | None]):
         self.callback(process.kill)
         return process
 
-    def site(self, name: str, **variables: str) -> subprocess.Popen[bytes]:
+    def site(self, name: str, precision: str = "auto", **variables: str) -> subprocess.Popen[bytes]:
         keys = self.pki / "sites" / name
         settings: dict[str, dict[str, object]] = {
             "coordinator": self.address,
             "tls": {"certificate": f"{keys}/site.pem", "key": f"{keys}/site-key.pem", "ca": f"{keys}/ca.pem"},
             "data": {"path": str(MESSAGES / f"{name}.csv"), "text": "text", "label": "topic"},
+            "training": {"precision": precision},
         }
         return self.start(name, settings, "client start", variables)
 
@@ -97,7 +98,7 @@ def main() -> None:
         before, found = gpus.losses()
     with Federation(program, directory / "cpu", pki) as cpus:
         for name in ("north", "south"):
-            cpus.site(name, TRIBUTARY_BACKEND="cpu")
+            cpus.site(name, "float32", TRIBUTARY_BACKEND="cpu")  # A reference must not round, and auto takes int8.
         _, expected = cpus.losses()
     print(f"With a killed site, the validation loss fell from {before:.4f} to {found:.4f}; on the CPU, to {expected:.4f}")
     if not abs(found - expected) < 0.05 * (before - expected):
