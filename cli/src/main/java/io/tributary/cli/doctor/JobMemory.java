@@ -66,7 +66,8 @@ record JobMemory(
     MemoryNeed.Engine engine = PretrainedEngines.expected(rules, job.model(), backend(site));
     return of(
         job,
-        job.toTrain(engine).withInt8Copy(job.model(), ComputeChoices.precision(site.training().precision()), 1),
+        job.toTrain(engine)
+            .withInt8Copy(job.model(), ComputeChoices.precision(site.training().precision()), 1),
         engine == MemoryNeed.Engine.PYTORCH_GPU && GpuCard.installed().isEmpty()
             ? Optional.of(
                 "engine.device is "

@@ -202,7 +202,9 @@ public final class PretrainedEngines implements LanguageModelEngine.Factory, Aut
       LOG.info(
           "fine-tuning with backend={} ({})",
           backend,
-          tuned.describeNd4j().orElseGet(() -> ModelEngines.describeCpu((TransformerConfig) model, precision)));
+          tuned
+              .describeNd4j()
+              .orElseGet(() -> ModelEngines.describeCpu((TransformerConfig) model, precision)));
     }
     if (engine instanceof FineTuningEngine tuned && tuned.recomputes()) {
       LOG.info(

@@ -85,8 +85,8 @@ public interface LocalTrainer extends AutoCloseable {
    * Answers one exchange of a job with {@code local.head: solved}, for the task's weights.
    *
    * @param census whether it is the exchange that describes the vectors
-   * @return the words that docs/design/protocol.md lists. Under secure aggregation a fingerprint
-   *     of the records follows, which stays at the site
+   * @return the words that docs/design/protocol.md lists. Under secure aggregation a fingerprint of
+   *     the records follows, which stays at the site
    */
   default long[] headSums(EvaluationTask task, boolean census, TaskControl control) {
     throw new TaskRefusedException(

@@ -99,14 +99,16 @@ public record MemoryNeed(
   }
 
   /**
-   * The same with an int8 copy of the blocks' frozen matrices, if the precision uses one and it fits beside so many engines.
-   * Without the copy, int8 gives the same bits more slowly, so it never makes a model too large.
+   * The same with an int8 copy of the blocks' frozen matrices, if the precision uses one and it
+   * fits beside so many engines. Without the copy, int8 gives the same bits more slowly, so it
+   * never makes a model too large.
    */
   public MemoryNeed withInt8Copy(TransformerConfig model, Precision precision, int engines) {
     return withInt8Copy(model, precision, engines, MemoryLimits.here());
   }
 
-  MemoryNeed withInt8Copy(TransformerConfig model, Precision precision, int engines, MemoryLimits limits) {
+  MemoryNeed withInt8Copy(
+      TransformerConfig model, Precision precision, int engines, MemoryLimits limits) {
     if (engine != Engine.DL4J || !Processor.takesInt8(precision, model)) {
       return this;
     }

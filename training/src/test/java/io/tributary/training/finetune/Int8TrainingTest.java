@@ -8,27 +8,27 @@ import static io.tributary.training.backend.BackendCases.difference;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.runtime.MemoryLimits;
 import io.tributary.training.backend.BackendCases;
 import io.tributary.training.backend.BackendKind;
 import io.tributary.training.backend.cpu.CpuBackend;
 import io.tributary.training.backend.cpu.Processor;
 import io.tributary.training.engine.Precision;
 import io.tributary.training.engine.TokenBatch;
-import io.tributary.training.pretrained.TinyCheckpoints;
-import io.tributary.common.model.InitialWeights;
-import io.tributary.common.runtime.MemoryLimits;
 import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
 import io.tributary.training.kernels.Simd;
+import io.tributary.training.pretrained.TinyCheckpoints;
 import io.tributary.training.pretrained.internal.formats.StoredTypes;
-import java.nio.file.Files;
-import java.util.function.Supplier;
-import org.bytedeco.javacpp.Pointer;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
+import org.bytedeco.javacpp.Pointer;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -123,9 +123,15 @@ class Int8TrainingTest {
     assertThat(roomy.sharedBytes() - plain.sharedBytes()).isEqualTo(4 * 12 * 256 * 256);
     assertThat(plain.objection(1, tight)).isEmpty();
     assertThat(plain.withInt8Copy(model, Precision.INT8, 1, tight)).isEqualTo(plain);
-    assertThat(bytesOfAStep(model, () -> new FineTuningEngine(model, BackendKind.CPU, Precision.INT8)))
+    assertThat(
+            bytesOfAStep(model, () -> new FineTuningEngine(model, BackendKind.CPU, Precision.INT8)))
         .isBetween(roomy.sharedBytes(), roomy.sharedBytes() + roomy.nativeBytes());
-    assertThat(bytesOfAStep(model, () -> new FineTuningEngine(model, CpuBackend.forTraining(model, Precision.INT8), KeptActivations.ALL)))
+    assertThat(
+            bytesOfAStep(
+                model,
+                () ->
+                    new FineTuningEngine(
+                        model, CpuBackend.forTraining(model, Precision.INT8), KeptActivations.ALL)))
         .isLessThan(fitted);
   }
 

@@ -125,7 +125,8 @@ class KernelsTest {
       @ForAll @IntRange(min = 1, max = 40) int distance) {
     int n = 12 * distance;
     float[] x = draw(new Random(n), n);
-    int[] sums = new Random(n).ints(n, -9999, 9999).toArray(); // as floats, the negative ones are NaN
+    int[] sums =
+        new Random(n).ints(n, -9999, 9999).toArray(); // as floats, the negative ones are NaN
     for (Kernels kernels : BOTH) {
       float[] mixed = new float[n];
       float[] back = new float[n];

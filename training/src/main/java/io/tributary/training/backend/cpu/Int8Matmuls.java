@@ -33,7 +33,8 @@ final class Int8Matmuls {
       int count = Math.min(step, c.rows - first);
       Matrix tokens = a.rows(first, count);
       Matrix result = c.rows(first, count);
-      // An integer is as long as a float, so the sums can lie where the result will, which spares the cache.
+      // An integer is as long as a float, so the sums can lie where the result will, which spares
+      // the cache.
       Matrix sums = start == c ? scratch.take("sums", count, c.columns) : result;
       ComputeThreads.splitRows(
           count, a.columns, (from, to) -> quantize(tokens, weight, forward, from, to));
@@ -51,7 +52,8 @@ final class Int8Matmuls {
       ComputeThreads.splitRows(
           count,
           c.columns,
-          (from, to) -> dequantize(sums, weight, forward, start == c ? result : start, result, from, to));
+          (from, to) ->
+              dequantize(sums, weight, forward, start == c ? result : start, result, from, to));
     }
   }
 
@@ -97,7 +99,13 @@ final class Int8Matmuls {
   }
 
   private void dequantize(
-      Matrix sums, Int8Weight weight, boolean forward, @Nullable Matrix start, Matrix c, int from, int to) {
+      Matrix sums,
+      Int8Weight weight,
+      boolean forward,
+      @Nullable Matrix start,
+      Matrix c,
+      int from,
+      int to) {
     Int8Row row = new Int8Row(c.columns);
     float[] addend = new float[c.columns];
     for (int i = from; i < to; i++) {
