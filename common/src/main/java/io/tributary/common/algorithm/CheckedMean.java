@@ -14,8 +14,8 @@ import java.util.stream.IntStream;
  *
  * <p>No claim can be verified, so claims stand unless they would do harm: turn the round against
  * the smaller half of the sites, or make it far longer than equally many steps can. Then no site
- * counts for more than the median claim. docs/reference/algorithms.md gives the reasons for the
- * numbers.
+ * counts for more than the median claim. docs/reference/algorithms.md states the rule and its
+ * limits.
  *
  * @param equalSteps whether a site with more examples trains no longer than the others
  * @param examplesForAllSteps a site with fewer takes fewer steps in proportion; 0 if none does
