@@ -345,7 +345,7 @@ public record JobSpec(
             || evaluate.on() != EvaluationRules.On.TEST
             || (privacy != null && privacy.protect() == PrivacyRules.Protect.RECORD))) {
       throw new IllegalArgumentException(
-          "data.held-out-share is 0 but must be 0.01 to 0.5, unless the job says evaluate.on: test and protects no records");
+          "data.held-out-share is 0 but must be 0.01 to 0.5, unless the job says evaluate.on: test and has no DP-SGD");
     }
     if (rounds > 0) {
       if (data.heldOutShare() > 0) {
