@@ -98,7 +98,8 @@ class SimulateTextsTest {
             here.run(
                 0, "simulate --job ~language.yaml --data ~sites/north.csv --sites 2 --text text"))
         .contains("20 texts")
-        .doesNotContain("warning");
+        .containsOnlyOnce("warning")
+        .containsPattern("warning: .* stayed unread");
   }
 
   @Test

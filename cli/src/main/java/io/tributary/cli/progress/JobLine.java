@@ -162,7 +162,7 @@ public final class JobLine {
     if (status.reason() != null
         && status.sites().stream()
             .noneMatch(site -> site.connected() && atWork.contains(site.site()))) {
-      return where + " " + status.reason();
+      return (status.round() == 0 ? "the job" : where) + " " + status.reason();
     }
     if (atWork.isEmpty()) {
       List<String> there =
