@@ -178,6 +178,11 @@ class ImageModel(Model):
         self.network.eval()
         self.trained = [tensor for tensor in self.network.parameters() if tensor.requires_grad]
 
+    def see_whole_images(self) -> None:
+        """Leaves out the centre crop, as Tributary does by default."""
+        if getattr(self.processor, "do_center_crop", False):
+            self.processor.size, self.processor.do_center_crop = self.processor.crop_size, False
+
     def answers(self, batch: Sequence[Example]) -> tuple[Any, Any]:
         images = [importlib.import_module("PIL.Image").open(self.files[each["inputs"][0]]).convert("RGB") for each in batch]
         logits = self.network(**self.processor(images, return_tensors="pt")).logits

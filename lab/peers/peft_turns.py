@@ -62,7 +62,8 @@ def main(plan: dict[str, Any], start: Path, threads: int, bfloat16: bool, compil
         model: Model = PrivateModel(base, classes, plan["noise"], len(plan["turns"][0][0]))
         packages.append("opacus")
     elif workload == "images":
-        model = ImageModel(base, plan["images"], classes, lora=True, seed=0)
+        model = seeing = ImageModel(base, plan["images"], classes, lora=True, seed=0)
+        seeing.see_whole_images()
     else:
         model = Model(base, Head.SEQ_CLS if classes else Head.CAUSAL_LM, classes, lora=lora, bfloat16=bfloat16)
     if workload != "generate":
