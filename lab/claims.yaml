@@ -76,12 +76,12 @@ sections:
 
       - [lab/claims.yaml](../lab/claims.yaml) has each run's command, and this text. The speed of a shared machine varies by a third, so compare only within a row.
       - **Steps.** The peer and each of our precisions are processes that take turns on the same batches, after two turns of warm-up. So all our precisions are divided by the same time.
-        The texts are Shakespeare's speeches, and padding is not counted. The images are drawn stripes, which each step decodes; a patch counts as a token.
+        The texts are Shakespeare's speeches, and padding is not counted. The images are drawn stripes, which each step decodes, and neither side crops; a patch counts as a token.
         LoRA has rank 8 on all linear layers. We compute a prefix that conversations share only once.
       - **Losses** are validation losses after the last turn, ours on the exact base. The peer starts from our A and head. Where layers share one A, as our query, key and value do, it ties its copies.
-        With DP-SGD each side draws its own noise, so those losses differ by chance.
+        The built-in classes are easy, so their losses end near 0; pass `--texts` or `--images` for harder ones. With DP-SGD each side draws its own noise, so those losses differ by chance.
       - **The peer** gets SDPA, fused AdamW, batches grouped by length, no logits for a prompt, no dropout, and tcmalloc where it is installed.
-        It trains both with and without `torch.compile` on its blocks, and the faster counts, with the memory of the uncompiled one. Compiling is not timed. If it fails, as without a C++ compiler, the output says so.
+        It trains both with and without `torch.compile` on its blocks, and the faster counts, with the memory of the uncompiled one; a row names the compiler if it won. Compiling is not timed. If it fails, as without a C++ compiler, the output says so.
         Opacus computes a batch of 64 in four parts of similar length. Generation is a prompt and 32 greedy tokens; the peer has no adapter to compute.
       - **The whole job** counts from the start of the server to the end of the last process, with one thread a site and validation after each round. Ours has mutual TLS, writes its ledger, and sends the base model.
         Flower has no TLS, finds the base model on disk, and keeps it loaded between rounds (`start_client`). It is not compiled, since compiling would count here.
