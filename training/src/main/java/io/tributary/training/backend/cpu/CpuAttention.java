@@ -81,6 +81,14 @@ final class CpuAttention implements AttentionOps {
 
     void weigh(Matrix qkv) {
       matmuls.small(queries(qkv), keys(seen), Transpose.SECOND, scale, false, weights);
+      softmax();
+    }
+
+    /**
+     * Loops over rows stand apart from the matmuls. Otherwise Java inlines all those calls into the
+     * hot method, and compiles for seconds.
+     */
+    private void softmax() {
       float[] scores = new float[Vectors.padded(seen.rows)];
       for (int row = 0; row < weights.rows; row++) {
         weights.get(row, scores);
@@ -108,17 +116,22 @@ final class CpuAttention implements AttentionOps {
       Matrix gradValues = own.rows(0, seen.rows).columns(size, size);
       matmuls.small(weights, queries(gradOutput), Transpose.FIRST, 1, true, gradValues);
       matmuls.small(queries(gradOutput), values(seen), Transpose.SECOND, 1, false, gradScores);
+      softmaxBackward();
+      matmuls.small(gradScores, keys(seen), Transpose.NEITHER, 1, false, queries(gradQkv));
+      matmuls.small(gradScores, queries(qkv), Transpose.FIRST, 1, true, gradKeys);
+    }
+
+    /** Turns the gradient g of the weights p into that of the scores, p · (g − Σ g·p). */
+    private void softmaxBackward() {
       float[] p = new float[Vectors.padded(seen.rows)];
       float[] g = new float[Vectors.padded(seen.rows)];
-      for (int row = 0; row < weights.rows; row++) { // through the softmax: p · (g − Σ g·p)
+      for (int row = 0; row < weights.rows; row++) {
         weights.get(row, p);
         gradScores.get(row, g);
         Vectors.shiftAndScale(g, Vectors.dot(g, p, g.length), scale, g.length);
         Vectors.multiply(g, p, g.length);
         gradScores.put(row, g);
       }
-      matmuls.small(gradScores, keys(seen), Transpose.NEITHER, 1, false, queries(gradQkv));
-      matmuls.small(gradScores, queries(qkv), Transpose.FIRST, 1, true, gradKeys);
     }
   }
 
