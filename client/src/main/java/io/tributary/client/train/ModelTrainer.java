@@ -73,6 +73,7 @@ public final class ModelTrainer implements LocalTrainer {
   private final DataWatch watch; // null: the data is what it is
   private volatile List<SiteData> data; // several sites' only where a federation is compared
 
+  private final LastAccuracy lastAccuracy = new LastAccuracy();
   private boolean oneClass = true;
 
   // Guarded by this: changed data that is not yet in use, and jobs that it cannot serve.
@@ -340,7 +341,10 @@ public final class ModelTrainer implements LocalTrainer {
     if (job.trainingMetrics().contains(JobSpec.HELD_OUT_ACCURACY)) {
       // How the round's model does here, before this site trains it further. The task counts steps.
       metrics.put(
-          JobSpec.HELD_OUT_ACCURACY, evaluated(job, task.weights(), control, false).accuracy());
+          JobSpec.HELD_OUT_ACCURACY,
+          lastAccuracy
+              .of(job, data, task.weights())
+              .orElseGet(() -> evaluated(job, task.weights(), control, false).accuracy()));
     }
     TrainingProgress progress = (step, steps, loss) -> control.progress(step, steps);
     try {
@@ -392,7 +396,10 @@ public final class ModelTrainer implements LocalTrainer {
 
   @Override
   public LocalEvaluation evaluate(EvaluationTask task, TaskControl control) {
-    return reported(task.job(), evaluated(task.job(), task.weights(), control, true));
+    List<SiteData> scored = data;
+    Evaluation evaluation = evaluated(task.job(), task.weights(), control, true);
+    lastAccuracy.remember(task.job(), scored, task.weights(), evaluation.accuracy());
+    return reported(task.job(), evaluation);
   }
 
   /** What a site reports of an evaluation. */

@@ -13,6 +13,7 @@ import io.tributary.training.TrainingEngine;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -98,6 +99,46 @@ final class ModelTrainerDataTest {
     long grown = trainer.plan(job).exampleCount();
     assertThat(grown).isGreaterThan(planned + 10);
     assertThat(train(job).exampleCount()).isEqualTo(grown);
+  }
+
+  private record Round(boolean evaluated, double accuracy) {}
+
+  /** While a training task evaluates, its progress has no total. */
+  private Round round(JobSpec job, float[] weights) {
+    List<Long> totals = new ArrayList<>();
+    LocalUpdate update =
+        trainer.train(
+            new TrainingTask(job, 1, new SiteName("north"), weights),
+            new TaskControl() {
+              @Override
+              public void progress(long done, long total) {
+                totals.add(total);
+              }
+
+              @Override
+              public void checkNotCancelled() {}
+            });
+    return new Round(totals.contains(0L), update.metrics().get(JobSpec.HELD_OUT_ACCURACY));
+  }
+
+  @Test
+  @Tag("slow")
+  void aRoundEvaluatesItsModelAgainOnlyIfWeightsJobOrDataHaveChanged() throws Exception {
+    JobSpec job = job("[ham, spam]");
+    float[] weights = InitialWeights.create(job.model().config().layout(), 5);
+    float[] other = weights.clone();
+    other[other.length - 1] += 1;
+    long planned = trainer.plan(job).exampleCount();
+    Round first = round(job, weights);
+    trainer.evaluate(new EvaluationTask(job, 0, weights), UNINTERRUPTED);
+
+    assertThat(first.evaluated()).isTrue();
+    assertThat(round(job, weights.clone())).isEqualTo(new Round(false, first.accuracy()));
+    assertThat(round(job, other).evaluated()).isTrue();
+    assertThat(round(job("[spam, ham]"), weights).evaluated()).isTrue();
+    write(60, "ham");
+    assertThat(trainer.plan(job).exampleCount()).isGreaterThan(planned);
+    assertThat(round(job, weights).evaluated()).isTrue();
   }
 
   @Test
