@@ -59,10 +59,16 @@ public final class JobLine {
   /** What is said by a process whose children the coordinator and its sites are. */
   public static Latest of(AdminClient coordinator, int sites) {
     JobLine line = new JobLine(sites);
+    Activity starting = Activity.working("starting a coordinator and " + sites + " sites");
     return new Latest(
-        Activity.working("starting a coordinator and " + sites + " sites"),
+        starting,
         () ->
-            CompletableFuture.supplyAsync(() -> Activity.working(line.text(coordinator.status()))));
+            CompletableFuture.supplyAsync(coordinator::status)
+                .thenApply(
+                    status ->
+                        ShownState.of(status.state()) == ShownState.QUEUED
+                            ? starting
+                            : Activity.working(line.text(status))));
   }
 
   /**

@@ -380,7 +380,7 @@ final class SharedDefaults {
                 doubtful.isEmpty() ? "more sites" : names(doubtful),
                 takesAll
                     ? "to start with all its sites"
-                    : "to take defaults that all its sites know");
+                    : "because its defaults depend on the sites' versions");
     if (!reason.equals(row.reason())) {
       ledger.setJobState(row.runId(), JobState.QUEUED, reason);
     }
