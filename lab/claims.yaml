@@ -67,7 +67,7 @@ sections:
       ## Method
 
       ```
-      python3 -m venv peers && peers/bin/pip install -r lab/peers/requirements.txt
+      python3.12 -m venv peers && peers/bin/pip install -r lab/peers/requirements.txt
       export TRIBUTARY_PEER_PYTHON=$PWD/peers/bin/python
       ./tributary bench finetune      # also one thread, and bfloat16
       ./tributary bench federation
