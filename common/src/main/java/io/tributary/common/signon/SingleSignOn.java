@@ -43,6 +43,7 @@ public final class SingleSignOn implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SingleSignOn.class);
   private static final Duration REQUEST_LIMIT = Duration.ofSeconds(10);
   private static final int THREADS = 4;
+  private static final int CLOSE_SECONDS = 5;
   private static final int MAX_WAITING = 16;
   private static final int MAX_SECRET_BYTES = 4 << 10;
 
@@ -205,5 +206,11 @@ public final class SingleSignOn implements AutoCloseable {
   @Override
   public void close() {
     threads.shutdownNow();
+    try {
+      // An interrupted sign-in still writes its failure into the audit log.
+      boolean unusedEnded = threads.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 }
