@@ -1483,11 +1483,12 @@ class _Simulation:
             tested = _scores({"loss": summary["testLoss"], "scores": summary.get("testScores") or {}})
             run._kept().update({f"test_{name}": value for name, value in tested.items()})
         if not self.quiet:
-            print("\n".join(_ending(run, 0 if is_first else run._kept()["round"], self.state_directory == self.out)), flush=True)
+            out = self.out if self.state_directory == self.out else None
+            print("\n".join(_ending(run, 0 if is_first else run._kept()["round"], out)), flush=True)
         return run
 
 
-def _ending(run: Run, kept_round: int, is_kept: bool) -> "list[str]":
+def _ending(run: Run, kept_round: int, out: "Path | None") -> "list[str]":
     """The last lines of a simulation: its result, the warnings on its training, and what to do next."""
     rounds = run.summary["rounds"]
     lines = [f"completed after {rounds} round{'' if rounds == 1 else 's'}"]
@@ -1498,7 +1499,7 @@ def _ending(run: Run, kept_round: int, is_kept: bool) -> "list[str]":
     if run.job.get("keep") == "best":
         lines.append(f"kept the model of round {kept_round}, the best")
     lines += re.findall(r"(?m)^warning: .*", run.summary.get("remark") or "")
-    files = "`out` has report.html" if is_kept else "out= would also keep a report"
+    files = f"the report is {out / 'report.html'}" if out else "out= would also keep a report"
     return [*lines, f"The Run has the model in .weights and the rounds in .frame(); {files}."]
 
 

@@ -10,6 +10,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.store.Json;
+import io.tributary.training.backend.cpu.Processor;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -113,6 +114,13 @@ class BegunPrecisionTest extends ExampleFederation {
     assertThat(modelOf("a")).isEqualTo(simulatedIn("float32"));
     assertThat(modelOfANewJob()).isEqualTo(simulatedIn("int8"));
     assertThat(kept).content().matches("\\* int8\na\\.\\S+ auto_without_int8\n");
+  }
+
+  @Test
+  void aSimulationSaysWhatItComputedIn() throws IOException {
+    assertThat(run(0, SIMULATE + "narrow")).contains(", float32).").doesNotContain("int8");
+    assertThat(run(0, SIMULATE + "asked --precision int8").contains("int8 and float32"))
+        .isEqualTo(Processor.hasOneDnn());
   }
 
   @Test

@@ -42,6 +42,14 @@ public final class ModelEngines {
     return LocalTorch.computes(config) ? "pytorch" : BackendKind.ofProcess().toString();
   }
 
+  /** The same, with the libraries and the precision of the back end {@code cpu}. */
+  public static String describeLocal(TransformerConfig model, Precision precision) {
+    String backend = localBackend(model);
+    return backend.equals(BackendKind.CPU.toString())
+        ? backend + " (" + describeCpu(model, precision) + ")"
+        : backend;
+  }
+
   /** How a back end computes here, in a few words. This starts a GPU, or throws. */
   public static String describe(BackendKind backend, Precision precision) {
     return switch (backend) {

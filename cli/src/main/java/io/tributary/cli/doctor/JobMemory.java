@@ -125,7 +125,7 @@ record JobMemory(
     row(
         out,
         "trained",
-        "%,d parameters, on examples of up to %,d tokens",
+        "%,d parameters, on examples of up to %,d tokens (estimated from config.json)",
         trainedParameters,
         contextLength);
     row(out, "engine", "%s", engine);

@@ -6,6 +6,7 @@ import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Table;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
@@ -57,6 +58,13 @@ final class RunPrinter implements RunListener {
     JobSpec job = options.job();
     if (job.analysis() != null && options.data() instanceof TableRows rows) {
       RepeatedIds.inAnalysis(rows.table()).forEach(this::warning);
+    }
+    if (job.data().features() != null
+        && options.data() instanceof TableRows rows
+        && job.data().features().stream().anyMatch(each -> each.name().equals(rows.siteColumn()))) {
+      warning(
+          "the column %s names the sites and is a feature too, so every prediction will need it. For a model that serves other sites, remove it from data.features"
+              .formatted(OneLine.of(rows.siteColumn())));
     }
     display =
         new SimulationDisplay(
@@ -122,7 +130,7 @@ final class RunPrinter implements RunListener {
     List<String> lines = new ArrayList<>();
     SimulationOptions options = outcome.options();
     outcome
-        .backend()
+        .computation()
         .ifPresent(
             backend -> lines.add("The steps were computed by the back end " + backend + "."));
     if (outcome.backend().isPresent() && Workers.recompute(options.job())) {

@@ -92,14 +92,14 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
         count(sites, "virtual site"),
         smallestBytes == largestBytes ? "" : String.format(Locale.ROOT, "%,d to ", smallestBytes),
         largestBytes,
-        unit,
+        largestBytes == 1 ? unit.replaceFirst("s$", "") : unit,
         sites == 1 ? "" : " each");
     if (objective == Objective.ANALYSIS) {
       return;
     }
     reading.ifPresent(out::println);
     say(
-        "Each row is measured on %s. A lower loss is better.",
+        "Each round is scored on %s. A lower loss is better.",
         onTest ? "the test data" : "the sites' validation data");
     if (objective == Objective.CLASSIFICATION && !noisyLoss) {
       say(

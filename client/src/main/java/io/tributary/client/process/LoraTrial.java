@@ -93,7 +93,7 @@ final class LoraTrial {
       reference = step(model, BackendKind.CPU, Precision.FLOAT32, size.runs);
       inFloat32 = verdict(model.layout(), exact, reference);
     }
-    return "%s; in the default precision (%s) %s"
+    return "%s; in the default precision of nd4j (%s) %s"
         .formatted(
             inFloat32,
             ModelEngines.describe(BackendKind.ND4J, Precision.AUTO),

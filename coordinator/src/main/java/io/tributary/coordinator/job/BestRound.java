@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 public final class BestRound {
   /** Stands where the scores of a private job would. */
   public static final String PRIVATE =
-      "The loss is the only score of a private job. It has noise, most of all at small sites.";
+      "The loss is the only score of a private job. It has noise, most of all at small sites. For exact scores, run `tributary evaluate` on data of your own.";
 
   /** Begins each line of a remark that is a warning. */
   public static final String WARNING = "warning: ";

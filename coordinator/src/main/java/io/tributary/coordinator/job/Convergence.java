@@ -96,11 +96,12 @@ final class Convergence {
         .sum();
   }
 
-  private static Optional<String> said(String verb, Level from, Level to, String remedy) {
+  private Optional<String> said(String verb, Level from, Level to, String remedy) {
     return Optional.of(
         String.format(
             Locale.ROOT,
-            "training has not converged: the validation loss %s by %.2g from round %d to %d. %s",
+            "training has not converged: the %s loss %s by %.2g from round %d to %d. %s",
+            job.evaluatesOnTest() ? "test" : "validation",
             verb,
             Math.abs(to.loss() - from.loss()),
             from.round(),

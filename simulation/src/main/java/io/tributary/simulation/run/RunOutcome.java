@@ -5,6 +5,7 @@ import io.tributary.common.analysis.report.AnalysisReport;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.history.ModelHistory;
 import io.tributary.common.job.Scores;
+import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.page.ReportOrigin;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.store.Json;
@@ -84,6 +85,15 @@ public record RunOutcome(
         : Optional.of(ModelEngines.localBackend(options.job().modelConfig()));
   }
 
+  /** The back end with its precision. That of a cluster's machines is not known here. */
+  public Optional<String> computation() {
+    return Scenario.runningCluster().isEmpty()
+            && options.job().modelConfig() instanceof TransformerConfig tuned
+            && tuned.base() != null
+        ? Optional.of(ModelEngines.describeLocal(tuned, options.usedPrecision()))
+        : backend();
+  }
+
   /** The result, if the job is a completed analysis. */
   public Optional<AnalysisReport> analysis() {
     return options.job().analysis() != null && result.isCompleted()
@@ -101,7 +111,7 @@ public record RunOutcome(
                 fields().get("partition"),
                 options.dropout(),
                 options.threadsPerWorker(),
-                backend().map(name -> ", back end " + name).orElse(""),
+                computation().map(name -> ", back end " + name).orElse(""),
                 options.dataName());
     Map<String, Sheet.Cell> about = ReportOrigin.facts(how);
     Path home = out.resolve("coordinator");

@@ -241,10 +241,13 @@ public final class Scenario {
     return spelling == null ? ScenarioWords.of(this) : spelling;
   }
 
+  static Optional<Cluster> runningCluster() {
+    return ServiceLoader.load(Cluster.class, Cluster.class.getClassLoader()).findFirst();
+  }
+
   /** The launcher hands a command with --cluster to Spark, which starts it beside the provider. */
   public Optional<Cluster> cluster() {
-    Optional<Cluster> cluster =
-        ServiceLoader.load(Cluster.class, Cluster.class.getClassLoader()).findFirst();
+    Optional<Cluster> cluster = runningCluster();
     Require.that(
         clusterAddress == null || cluster.map(Cluster::address).equals(Optional.of(clusterAddress)),
         cluster.isEmpty()

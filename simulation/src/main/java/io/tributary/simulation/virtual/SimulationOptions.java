@@ -8,6 +8,7 @@ import io.tributary.common.usage.Require;
 import io.tributary.simulation.custom.ServerFunctions;
 import io.tributary.training.engine.Precision;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.SortedMap;
 
@@ -104,6 +105,15 @@ public record SimulationOptions(
   /** Deals the data to the sites. */
   public SortedMap<SiteName, SimulatedData.Site> deal() {
     return data.deal(job, partition, sites, threadsPerWorker);
+  }
+
+  /** What the run computes in. In one that began before int8, {@code auto} goes without it. */
+  public Precision usedPrecision() {
+    try {
+      return OutDirectory.precision(this);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** Equal for equal test sets; null without one. */

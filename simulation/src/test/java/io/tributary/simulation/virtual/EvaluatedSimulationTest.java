@@ -142,7 +142,7 @@ evaluate: {every: 2, on: test}
     }
     assertThat(result.finalLoss()).isCloseTo(loss / TEST.count(), within(1e-6));
     assertThat(result.scores().accuracy()).isEqualTo(right / TEST.count()).isGreaterThan(0.8);
-    assertThat(result.remark()).startsWith("warning: training has not converged");
+    assertThat(result.remark()).startsWith("warning: training has not converged: the test loss");
   }
 
   @Test

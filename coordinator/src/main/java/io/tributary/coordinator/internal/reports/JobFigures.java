@@ -234,7 +234,7 @@ public final class JobFigures {
             "outcome",
             "updates",
             "asked",
-            "validation loss",
+            job.evaluatesOnTest() ? "test loss" : "validation loss",
             scoreName(job),
             "AUC",
             "seconds",
