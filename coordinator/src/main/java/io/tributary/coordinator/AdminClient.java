@@ -67,6 +67,11 @@ import org.slf4j.LoggerFactory;
  */
 public final class AdminClient implements JobReader {
   private static final int TIMEOUT_MILLIS = 10_000;
+  private static final String CHECK = "/v1/check";
+
+  /** A check may ask the sites several times, and waits for the slowest each time. */
+  private static final int CHECK_TIMEOUT_MILLIS = 60_000;
+
   private static final Duration SUBMISSION_PATIENCE = Duration.ofMinutes(2);
   private static final int MAX_UPLOAD_QUESTIONS = 200;
   private static final String FORBIDDEN = " (status 403)";
@@ -286,7 +291,7 @@ public final class AdminClient implements JobReader {
   public SortedMap<String, SiteCheck> check(
       JobSpec job, List<JobSpec> fallbacks, Set<String> openKeys) {
     SortedMap<String, SiteCheck> answers = new TreeMap<>();
-    offer("/v1/check", new Submission(job, fallbacks, openKeys))
+    offer(CHECK, new Submission(job, fallbacks, openKeys))
         .properties()
         .forEach(site -> answers.put(site.getKey(), as(site.getValue(), SiteCheck.class)));
     return answers;
@@ -420,7 +425,7 @@ public final class AdminClient implements JobReader {
       URL url = new URL("http", host, endpoint.path("adminPort").asInt(), path);
       HttpURLConnection http = (HttpURLConnection) url.openConnection(Proxy.NO_PROXY);
       http.setConnectTimeout(TIMEOUT_MILLIS);
-      http.setReadTimeout(TIMEOUT_MILLIS);
+      http.setReadTimeout(path.startsWith(CHECK) ? CHECK_TIMEOUT_MILLIS : TIMEOUT_MILLIS);
       http.setRequestMethod(method);
       http.setRequestProperty("Authorization", "Bearer " + token);
       if (method.equals("POST")) {
