@@ -371,7 +371,9 @@ class TablesTest extends ExampleFederation {
     assertThat(natural.at("/testScores/examples").asInt()).isEqualTo(300);
     assertThat(natural.at("/testScores/auc").asDouble()).isGreaterThan(0.8);
     assertThat(run(0, "simulate --job ~a.yaml --data ~north.csv --site-column smoker --rounds 1"))
-        .containsOnlyOnce("warning: the column smoker names the sites and is a feature too");
+        .containsSubsequence(
+            "completed after 1 round",
+            "warning: the column smoker names the sites and is a feature too");
     run(0, "job new --from ~north.csv --label age --sites 4 --out ~b.yaml");
     assertThat(
             json("simulate --job ~b.yaml --data ~north.csv --sites 4 --partition dirichlet:100"

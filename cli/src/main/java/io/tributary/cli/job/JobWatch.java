@@ -219,11 +219,7 @@ final class JobWatch {
         .forEach(site -> lines.add("site " + site.site() + ": " + site.reason()));
     if (!JobViews.state(job.job()).isAtRest()) { // the result has its own notes
       for (String note : job.notes()) {
-        if (DataCoverage.isPlan(note)) {
-          lines.add(note);
-        } else if (ending.isNews(note)) {
-          lines.add(BestRound.WARNING + note);
-        }
+        lines.add(DataCoverage.isPlan(note) ? note : BestRound.WARNING + note);
       }
     }
     lines.stream()

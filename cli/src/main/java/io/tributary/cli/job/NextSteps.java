@@ -135,7 +135,9 @@ public final class NextSteps {
     } else if (state == ShownState.FAILED || state == ShownState.STOPPED) {
       lines.add("job clone " + name + " --name " + name + "-2 --wait" + to);
     } else if (state == ShownState.COMPLETED && !JobResults.isDeleted(job)) {
-      lines.add("job fetch " + name + " --out " + name + to);
+      // A draft has the name of its data's directory.
+      String target = Files.exists(Path.of(job.job())) ? name + "-result" : name;
+      lines.add("job fetch " + name + " --out " + target + to);
       if (route.contains("--config")) { // a report is made from the coordinator's home
         lines.add("job report " + name + " --out " + name + ".html" + to);
       }

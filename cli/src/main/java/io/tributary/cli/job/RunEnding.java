@@ -12,12 +12,15 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /** The last lines of a run, before {@link NextSteps}: its result, and then each warning once. */
 @NullMarked
 public final class RunEnding {
+  private static final int MAX_REPEATED = 5;
+
   private final List<String> results = new ArrayList<>();
   private final Set<String> warnings = new LinkedHashSet<>();
   private final Set<String> told = new LinkedHashSet<>();
@@ -72,8 +75,8 @@ public final class RunEnding {
   }
 
   /**
-   * Notes a warning that is printed while the run goes on. The ending points to it, and does not
-   * repeat it.
+   * Notes a warning that is printed before the run, while the user can still stop it. The rounds
+   * then push it off the screen, so the ending has it too.
    *
    * @return whether it is new
    */
@@ -83,11 +86,11 @@ public final class RunEnding {
 
   public void print(PrintWriter out) {
     List<String> lines = new ArrayList<>(results);
-    warnings.stream()
-        .filter(warning -> !told.contains(warning))
+    Stream.concat(told.stream().limit(MAX_REPEATED), warnings.stream())
+        .distinct()
         .forEach(warning -> lines.add(BestRound.WARNING + warning));
-    if (!told.isEmpty()) {
-      lines.add("See also the " + (told.size() == 1 ? "warning" : "warnings") + " further up.");
+    if (told.size() > MAX_REPEATED) {
+      lines.add("More warnings stand further up.");
     }
     if (!lines.isEmpty()) {
       out.println();

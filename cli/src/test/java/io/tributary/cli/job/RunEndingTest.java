@@ -44,9 +44,18 @@ class RunEndingTest {
             "job weights completed after 1 round",
             "validation loss (lower is better): 0.5000 before, 0.0000 after",
             "A note.",
+            "warning: early",
             "warning: twice",
-            "warning: last",
-            "See also the warning further up.");
+            "warning: last");
+  }
+
+  @Test
+  void theWarningsOfManySitesDoNotBuryTheResult() {
+    for (int site = 0; site < 100; site++) {
+      assertThat(ending.isNews("site " + site)).isTrue();
+    }
+    ending.warning("last");
+    assertThat(lines()).hasSize(7).endsWith("warning: last", "More warnings stand further up.");
   }
 
   @Test

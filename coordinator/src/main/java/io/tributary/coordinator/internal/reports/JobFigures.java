@@ -299,7 +299,7 @@ public final class JobFigures {
             .orElse(Accountant.MAX_NOISE);
     return String.format(
         Locale.ROOT,
-        "in this job alone, epsilon about %.1f of %s spent (delta %s) on evaluations; training may have come closer to that bound",
+        "in this job alone, epsilon about %.1f of %s spent (delta %s) for the validation records; the training records have the same bound, and may have come closer to it",
         Accountant.epsilon(order -> evaluations * Accountant.cost(1, sigma, order), rules.delta()),
         Sheet.number(rules.epsilon()),
         Sheet.number(rules.delta()));

@@ -220,7 +220,7 @@ public abstract class Dataset {
     List<String> warnings = new ArrayList<>();
     if (!unscored.isEmpty() && !validated.isEmpty()) {
       warnings.add(
-          "classes that only the training set has, so this site's scores say nothing of them: "
+          "this site's validation scores do not cover classes that only the training set has: "
               + DataProblems.some(unscored));
     }
     if (!untrained.isEmpty() && !trained.isEmpty()) {
