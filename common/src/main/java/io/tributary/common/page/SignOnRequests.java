@@ -69,6 +69,9 @@ final class SignOnRequests {
       noteRefusal(who, address, path, 403, String.valueOf(e.getMessage()));
       return Answer.error(403, UserErrorException.Kind.REFUSED, e.getMessage());
     } catch (IOException e) {
+      if (signOn.isClosed()) { // the home may belong to another process by now
+        return Answer.error(503, "this page has closed");
+      }
       if (audit.isDue("the sign-in provider " + signOn.issuer())) {
         LOG.warn("{}", e.getMessage());
       }

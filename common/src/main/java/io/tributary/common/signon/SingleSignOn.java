@@ -43,7 +43,6 @@ public final class SingleSignOn implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SingleSignOn.class);
   private static final Duration REQUEST_LIMIT = Duration.ofSeconds(10);
   private static final int THREADS = 4;
-  private static final int CLOSE_SECONDS = 5;
   private static final int MAX_WAITING = 16;
   private static final int MAX_SECRET_BYTES = 4 << 10;
 
@@ -142,6 +141,11 @@ public final class SingleSignOn implements AutoCloseable {
     return threads;
   }
 
+  /** A request to the provider cannot be interrupted, so it may end after {@link #close}. */
+  public boolean isClosed() {
+    return threads.isShutdown();
+  }
+
   /** What a page needs to know to offer the sign-in. */
   public Map<String, Object> offer() {
     return Map.of(
@@ -206,11 +210,5 @@ public final class SingleSignOn implements AutoCloseable {
   @Override
   public void close() {
     threads.shutdownNow();
-    try {
-      // An interrupted sign-in still writes its failure into the audit log.
-      boolean unusedEnded = threads.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
   }
 }
