@@ -69,9 +69,6 @@ final class SignOnRequests {
       noteRefusal(who, address, path, 403, String.valueOf(e.getMessage()));
       return Answer.error(403, UserErrorException.Kind.REFUSED, e.getMessage());
     } catch (IOException e) {
-      if (signOn.isClosed()) { // the home may belong to another process by now
-        return Answer.error(503, "this page has closed");
-      }
       if (audit.isDue("the sign-in provider " + signOn.issuer())) {
         LOG.warn("{}", e.getMessage());
       }
@@ -108,6 +105,9 @@ final class SignOnRequests {
   /** Whoever has an account at the provider can vary name and reason, so all share one bound. */
   private void noteRefusal(
       String who, @Nullable String address, String path, int code, String reason) {
+    if (configured != null && configured.isClosed()) {
+      return; // the home may belong to another process by now
+    }
     if (audit.isDue(who + reason) && audit.admits("single sign-on", List.of(who, reason))) {
       Refusals.note(audit, who, null, address, "POST " + path, code, reason);
     }
