@@ -3,10 +3,9 @@ package io.tributary.client.train;
 import io.tributary.client.data.SiteData;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TextModelConfig;
-import io.tributary.common.store.Sha256;
+import io.tributary.common.store.FloatFile;
+import io.tributary.common.wire.Digest;
 import java.lang.ref.WeakReference;
-import java.nio.ByteBuffer;
-import java.security.MessageDigest;
 import java.util.List;
 import java.util.OptionalDouble;
 import org.jspecify.annotations.NullMarked;
@@ -18,11 +17,9 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class LastAccuracy {
-  private static final int BLOCK = 4_096;
-
   /** The reference is weak so that replaced data does not stay in memory. */
   private record Scored(
-      JobSpec job, WeakReference<List<SiteData>> data, String weights, double accuracy) {}
+      JobSpec job, WeakReference<List<SiteData>> data, Digest weights, double accuracy) {}
 
   private volatile @Nullable Scored last;
 
@@ -30,7 +27,9 @@ final class LastAccuracy {
   void remember(JobSpec job, List<SiteData> data, float[] weights, double accuracy) {
     if (job.modelConfig() instanceof TextModelConfig
         && job.trainingMetrics().contains(JobSpec.HELD_OUT_ACCURACY)) {
-      last = new Scored(job, new WeakReference<>(data), digest(weights), accuracy);
+      last =
+          new Scored(
+              job, new WeakReference<>(data), Digest.of(FloatFile.sha256(weights)), accuracy);
     }
   }
 
@@ -40,19 +39,8 @@ final class LastAccuracy {
     return scored != null
             && scored.data().refersTo(data)
             && scored.job().equals(job)
-            && scored.weights().equals(digest(weights))
+            && scored.weights().equals(Digest.of(FloatFile.sha256(weights)))
         ? OptionalDouble.of(scored.accuracy())
         : OptionalDouble.empty();
-  }
-
-  private static String digest(float[] weights) {
-    MessageDigest sha256 = Sha256.begin();
-    ByteBuffer block = ByteBuffer.allocate(BLOCK * Float.BYTES);
-    for (int first = 0; first < weights.length; first += BLOCK) {
-      int count = Math.min(BLOCK, weights.length - first);
-      block.clear().asFloatBuffer().put(weights, first, count);
-      sha256.update(block.limit(count * Float.BYTES));
-    }
-    return Sha256.hex(sha256);
   }
 }

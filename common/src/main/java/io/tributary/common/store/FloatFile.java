@@ -10,6 +10,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 
 /**
@@ -186,5 +187,16 @@ public final class FloatFile implements Closeable {
   @Override
   public void close() throws IOException {
     channel.close();
+  }
+
+  /** The SHA-256 of the file that these values would make. */
+  public static byte[] sha256(float[] values) {
+    MessageDigest sha256 = Sha256.begin();
+    try {
+      write(values, new DigestOutputStream(OutputStream.nullOutputStream(), sha256));
+    } catch (IOException e) {
+      throw new IllegalStateException("a null stream cannot fail", e);
+    }
+    return sha256.digest();
   }
 }

@@ -42,7 +42,6 @@ import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.FloatFile;
-import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Digest;
 import io.tributary.training.PrivateSteps;
@@ -50,8 +49,6 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.security.DigestOutputStream;
-import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -263,10 +260,8 @@ public final class ClientTraining {
     }
   }
 
-  private static Digest digest(float[] weights) throws IOException {
-    MessageDigest sha256 = Sha256.begin();
-    FloatFile.write(weights, new DigestOutputStream(OutputStream.nullOutputStream(), sha256));
-    return Digest.of(sha256.digest());
+  private static Digest digest(float[] weights) {
+    return Digest.of(FloatFile.sha256(weights));
   }
 
   private static MaskedRound masks(TaskOrder order, float[] weights) throws IOException {
