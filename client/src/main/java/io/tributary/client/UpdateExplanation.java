@@ -523,7 +523,7 @@ public record UpdateExplanation(
         plan.steps() * job.passes(),
         TrainingChoices.stepsOrigin(training, job),
         job.trainingMetrics().stream().filter(metric -> PolicyChecks.lets(policy, metric)).toList(),
-        plan.evaluationExamples(),
+        terms.validationCount(),
         SITE_MESSAGES.stream().map(UpdateExplanation::explain).toList(),
         staysHome(job),
         privacy,
@@ -596,6 +596,8 @@ public record UpdateExplanation(
     }
     if (withheld.contains(MetricNames.LOSS)) {
       line(out, "\nFor each evaluation: nothing, by policy.metrics.");
+    } else if (privacy != null && evaluationExamples == 0) {
+      line(out, "\nFor each evaluation: only that this site has no validation record.");
     } else if (privacy != null) {
       line(
           out,

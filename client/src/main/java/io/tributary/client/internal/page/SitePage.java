@@ -337,6 +337,7 @@ public final class SitePage implements PageServer.Subject {
                                         .collect(Collectors.joining()),
                             "each evaluation",
                             !PolicyChecks.lets(datasets.policyFor(terms.job()), MetricNames.LOSS)
+                                    || terms.validationCount() == 0
                                 ? "nothing"
                                 : (terms.privacy() == null
                                         ? PolicyChecks.lets(
@@ -344,7 +345,7 @@ public final class SitePage implements PageServer.Subject {
                                             ? "the loss, and counts or sums of the answers, over "
                                             : "the loss over "
                                         : "the loss with noise, over ")
-                                    + terms.plan().evaluationExamples()
+                                    + terms.validationCount()
                                     + " examples",
                             "secure aggregation",
                             terms.job().masksUpdates()

@@ -317,9 +317,10 @@ public final class SpendAccount {
               .formatted(delta == job.privacy().delta() ? "job" : "site", delta, count));
     }
     Records.Split split = data.records().split(secret, job);
-    if (split.heldOut().length == 0 || (split.training().length == 0 && job.rounds() > 0)) {
+    if ((job.rounds() > 0 ? split.training() : split.heldOut()).length == 0) {
       throw usage(
-          "too few records for both a training and a validation set (a patient, or a text file, is one record): give the site more, or change the job's data.held-out-share or seed");
+          "too few records for a %s set (a patient, or a text file, is one record): give the site more, or change the job's data.held-out-share or seed"
+              .formatted(job.rounds() > 0 ? "training" : "validation"));
     }
     return new PrivateTerms(job, data, split);
   }
@@ -378,12 +379,14 @@ public final class SpendAccount {
                 order -> promised(plan.datasetName(), null, order) + cost.applyAsDouble(order),
                 now.delta())));
     lines.add(
-        String.format(
-            Locale.ROOT,
-            "Each validation loss of this site has a noise of about %.2f.",
-            PrivateSteps.lossSpread(job, plan.judgeSigma())
-                / PrivateSteps.LOSS_UNITS
-                / terms.split().heldOut().length));
+        terms.validates()
+            ? String.format(
+                Locale.ROOT,
+                "Each validation loss of this site has a noise of about %.2f.",
+                PrivateSteps.lossSpread(job, plan.judgeSigma())
+                    / PrivateSteps.LOSS_UNITS
+                    / terms.split().heldOut().length)
+            : "This site drew no validation record, so it trains and reports no loss.");
     lines.add(
         terms.data().records().arePersons()
             ? "A record is a person, with all of that person's rows."

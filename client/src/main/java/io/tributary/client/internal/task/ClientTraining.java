@@ -348,7 +348,11 @@ public final class ClientTraining {
       throw new TaskRefusedException(
           "this site's policy.metrics lets no " + MetricNames.LOSS + " leave");
     }
-    control.progress(0, terms.plan().evaluationExamples());
+    if (terms.validationCount() == 0) {
+      throw new TaskRefusedException(
+          "this site drew no validation record, so it only trains: raise data.held-out-share for its loss");
+    }
+    control.progress(0, terms.validationCount());
     if (terms.privacy() != null) {
       return evaluateOnce(order, model, control);
     }

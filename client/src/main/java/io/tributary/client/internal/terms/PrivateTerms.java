@@ -9,4 +9,12 @@ public record PrivateTerms(JobSpec job, PrivateData data, Records.Split split) {
   public double rate() {
     return Math.min(1, (double) job.local().batchSize() / split.training().length);
   }
+
+  /**
+   * A small site may draw no validation record, and then only trains. A second draw would let a
+   * record change sides when the data grows, which the accountant does not allow for.
+   */
+  public boolean validates() {
+    return split.heldOut().length > 0;
+  }
 }

@@ -34,7 +34,7 @@ public record UpdateTerms(JobSpec job, LocalPlan plan, int chunkBytes, PrivateTe
         new LocalPlan(
             Math.max(1, privacy.split().training().length),
             privacy.job().local().steps(),
-            privacy.split().heldOut().length),
+            Math.max(1, privacy.split().heldOut().length)),
         limits.chunkBytesFor(privacy.job().updateBytes() + Members.mostTrailerBytes(privacy.job())),
         privacy);
   }
@@ -108,6 +108,11 @@ public record UpdateTerms(JobSpec job, LocalPlan plan, int chunkBytes, PrivateTe
             chunkBytes,
             privacy)
         : this;
+  }
+
+  /** The size of the validation set. Unlike the plan's count, it can be 0. */
+  public long validationCount() {
+    return privacy == null ? plan.evaluationExamples() : privacy.split().heldOut().length;
   }
 
   /** The weight that an update claims: its examples, at most the job's bound. */
