@@ -115,7 +115,7 @@ class TrainedModelsTest extends ExampleFederation {
   private void tune(String name, String from) throws IOException {
     Files.writeString(
         directory.resolve("job.yaml"),
-        "{name: %s, rounds: 1, model: {from: %s, context-length: 16, tuning: {kind: lora}}, data: {classes: [visit, bill]}, local: {steps: 1}, round: {cohort: 2}, %s}"
+        "{name: %s, rounds: 1, model: {from: %s, context-length: 16, tuning: {kind: lora}}, data: {held-out-share: 0.25, classes: [visit, bill]}, local: {steps: 1}, round: {cohort: 2}, %s}"
             .formatted(name, from, PRIVATE));
   }
 
