@@ -72,7 +72,9 @@ class ImagePreparationTest {
     Submission submission = Submission.read(StoredJobs.withFallbacks(file, today).toJson(), "it");
     JobSpec earlier = submission.fallbacks().get(0);
     assertThat(older.objection(earlier)).isEmpty();
-    assertThat(earlier.toJson()).asString().doesNotContain("whole", "window", "patient");
+    String newerKey = "(whole|window|patient)[\\w-]*\":";
+    assertThat(today.toJson()).asString().containsPattern(newerKey);
+    assertThat(earlier.toJson()).asString().doesNotContainPattern(newerKey);
     assertThat(StoredJobs.continued(file, today, name -> earlier)).isEqualTo(earlier);
     JobSpec cropping = job(", whole-image: false, patient-ids: false");
     assertThat(StoredJobs.continued(file("", ""), today, name -> cropping)).isEqualTo(cropping);
