@@ -43,7 +43,7 @@ class SmallPrivateSitesTest extends ExampleFederation {
     Files.write(directory.resolve("north-home/privacy/split"), secret);
     change("north-home/privacy/head", "\\w+\n", Sha256.hex(secret) + "\n");
     assertThat(run(0, "client explain --config ~north.yaml --job ~job.yaml"))
-        .contains("trains and reports no loss", "only that this site has no validation record")
+        .contains("trains and reports no loss", "With another split", "of 0 validation records")
         .doesNotContain("Infinity");
 
     start("north", "south");

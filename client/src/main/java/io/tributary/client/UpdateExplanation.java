@@ -596,8 +596,6 @@ public record UpdateExplanation(
     }
     if (withheld.contains(MetricNames.LOSS)) {
       line(out, "\nFor each evaluation: nothing, by policy.metrics.");
-    } else if (privacy != null && evaluationExamples == 0) {
-      line(out, "\nFor each evaluation: only that this site has no validation record.");
     } else if (privacy != null) {
       line(
           out,

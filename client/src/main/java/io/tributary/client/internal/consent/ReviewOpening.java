@@ -152,9 +152,6 @@ public final class ReviewOpening {
     if (leaving.withheld().contains(MetricNames.LOSS)) {
       return "No result of an evaluation leaves, because this site's policy withholds it.";
     }
-    if (job.protectsRecords() && leaving.refusal() == null && leaving.evaluationExamples() == 0) {
-      return "This site drew no validation record, so it reports no loss. With other data it may, and then with noise.";
-    }
     return "For each evaluation, the coordinator sees the size of this site's validation set and the loss on it"
         + (job.protectsRecords()
             ? ", the loss with noise."

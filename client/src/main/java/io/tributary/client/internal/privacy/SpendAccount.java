@@ -386,7 +386,7 @@ public final class SpendAccount {
                 PrivateSteps.lossSpread(job, plan.judgeSigma())
                     / PrivateSteps.LOSS_UNITS
                     / terms.split().heldOut().length)
-            : "This site drew no validation record, so it trains and reports no loss.");
+            : "With this split the site has no validation record, so it trains and reports no loss. With another split, a loss with noise leaves.");
     lines.add(
         terms.data().records().arePersons()
             ? "A record is a person, with all of that person's rows."
