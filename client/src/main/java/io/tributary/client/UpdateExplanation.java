@@ -28,7 +28,6 @@ import io.tributary.common.base.StatedTimes;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.Exchanges;
-import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.Statistics;
@@ -560,101 +559,7 @@ public record UpdateExplanation(
 
   /** The explanation for people; several lines, the last one ended. */
   public String text() {
-    return details()
-        + "\nDigests, for policy.jobs and policy.models:\n  digest of the job    %s\n  digest of its model  %s\n"
-            .formatted(jobDigest, modelDigest);
-  }
-
-  private String details() {
-    StringBuilder out = new StringBuilder();
-    line(out, "What leaves site %s for job %s", site, job);
-
-    if (statistics != null) {
-      return out
-          + "\nThese statistics leave, with their sums and sums of squares. They have no noise and no secure aggregation:\nepsilon does not cover them. Later jobs get the same statistics for a column, even if the table changes.\n\n"
-          + statistics.text();
-    }
-    if (refusal != null) {
-      line(out, "\nNothing: this site refuses the job, because %s.\nIf it did not:", refusal);
-    }
-    if (analysis != null) {
-      return out + analysis.text() + "\n" + String.join("\n  ", masks) + "\n";
-    }
-    line(
-        out,
-        "\n%s",
-        privacy == null
-            ? "Not private: an update can reveal the records that it was trained on."
-            : String.join("\n", privacy));
-    line(out, "\n%s", String.join("\n  ", masks));
-    if (headSums != null) {
-      line(out, "\n%s", String.join("\n  ", headSums));
-      line(out, "  They are sums over %,d training examples here.", exampleCount);
-    }
-    if (headSums == null || !tensors.isEmpty()) {
-      describeUpdate(out);
-    }
-    if (withheld.contains(MetricNames.LOSS)) {
-      line(out, "\nFor each evaluation: nothing, by policy.metrics.");
-    } else if (privacy != null) {
-      line(
-          out,
-          "\n"
-              + "For each evaluation: the sum of the losses of %,d validation records, with noise,"
-              + " and that count.",
-          evaluationExamples);
-    } else {
-      String evaluation = "\nFor each evaluation: the sum of the losses over %,d predictions";
-      line(out, evaluation, evaluationExamples);
-      line(out, "on validation data (bytes, tokens, whole texts or rows), and that count.");
-      if (withheld.isEmpty()) {
-        line(
-            out,
-            "Classification also sends, per class, the counts of examples, predictions and correct predictions,");
-        line(
-            out,
-            "and histograms of the predicted probability (%d bins) and log-odds (bins of 1/64 or wider).",
-            AnswerSums.STEPS);
-        line(out, "Regression: the sums of labels, squared labels and squared errors.");
-        line(out, "Regression on texts: also the sums of predictions and their squares.");
-        line(
-            out,
-            "Named entities and multi-label send instead, per type or label, the counts of actual,");
-        line(out, "predicted and correct cases, and the number of correct words or texts.");
-        line(out, "A language model with evaluate.target-accuracy: the number of correct tokens.");
-      }
-    }
-    line(out, "\nAll messages that this site sends, with their fields:");
-    for (Message message : messages) {
-      line(out, "  %s: %s", message.name(), String.join(", ", message.fields()));
-    }
-    line(out, "  (while it trains, TaskProgress counts up to %,d steps)", stepsPerRound);
-    line(out, "  (the step count is set by: %s)", stepsOrigin);
-    line(out, "\nWhat never leaves:");
-    staysHome.forEach(item -> line(out, "  %s", item));
-    return out.toString();
-  }
-
-  private void describeUpdate(StringBuilder out) {
-    line(out, "\nIn each round it takes part in, one update of %,d tensors:", tensors.size());
-    int nameWidth = tensors.stream().mapToInt(tensor -> tensor.name().length()).max().orElse(0);
-    String row = "  %-" + nameWidth + "s  %-14s %,14d bytes";
-    tensors.forEach(tensor -> line(out, row, tensor.name(), tensor.shape(), tensor.bytes()));
-    String all = "  in all %,d bytes in %,d chunks of at most %,d bytes";
-    line(out, all, updateBytes, chunks, chunkBytes);
-    line(out, "  each value: weight after training minus weight before, %s", encoding);
-    line(out, "  this update plus the round's model gives this site's trained weights");
-    line(out, "\nTransformations, in order; if one fails, nothing is sent:");
-    for (int i = 0; i < transformations.size(); i++) {
-      line(out, "  %d. %s", i + 1, transformations.get(i));
-    }
-    line(out, "\nWith the update:");
-    line(out, "  weight %,d, from %,d training examples here", weight, exampleCount);
-    metrics.forEach(metric -> line(out, "  metric %s, one number", metric));
-  }
-
-  private static void line(StringBuilder out, String format, Object... values) {
-    out.append(String.format(Locale.ROOT, format, values)).append('\n');
+    return new ExplanationText(this).text();
   }
 
   /**
