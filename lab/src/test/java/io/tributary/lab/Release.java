@@ -20,6 +20,10 @@ record Release(String commit) {
         .toList();
   }
 
+  boolean isBefore(String other) throws IOException {
+    return all().indexOf(this) < all().indexOf(new Release(other));
+  }
+
   Path recorded(String ending) {
     Path file = Path.of("releases", commit + ending);
     assertThat(file).as("run lab/releases/record " + commit).exists();
