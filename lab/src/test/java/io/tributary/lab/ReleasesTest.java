@@ -186,7 +186,10 @@ class ReleasesTest {
     JsonNode line = stored("home/runs/half/rounds.jsonl");
     for (String[] answer : byServed.get(false)) {
       compare(
-          answer[0] + " ", Json.MAPPER.readTree(answer[1]), withoutNewFiles(release, json(answer[0])), lost);
+          answer[0] + " ",
+          Json.MAPPER.readTree(answer[1]),
+          withoutNewFiles(release, json(answer[0])),
+          lost);
     }
     try (CoordinatorServer coordinator = serve()) {
       compare(
@@ -211,9 +214,14 @@ class ReleasesTest {
         .contains(columns.split(",", -1));
   }
 
-  /** An export counts the bytes of all its files. Releases before f0be87fc wrote no card and no history. */
+  /**
+   * An export counts the bytes of all its files. Releases before f0be87fc wrote no card and no
+   * history.
+   */
   private JsonNode withoutNewFiles(Release release, JsonNode answer) throws IOException {
-    if (!release.isBefore("f0be87fc") || !answer.has("bytes") || !answer.path("format").asText().equals("safetensors")) {
+    if (!release.isBefore("f0be87fc")
+        || !answer.has("bytes")
+        || !answer.path("format").asText().equals("safetensors")) {
       return answer;
     }
     Path export = directory.resolve(answer.get("out").asText());

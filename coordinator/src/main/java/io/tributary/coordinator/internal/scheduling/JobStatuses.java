@@ -93,13 +93,10 @@ final class JobStatuses {
     summaries.remove(row.runId());
   }
 
-  /** Empty until the job has ended. */
+  /** Empty unless the job has ended in this process. */
   Optional<JobSummary> summary(JobRow row) {
-    return row.shownState().isEnded()
-        ? Optional.ofNullable(summaries.get(row.runId()))
-            .filter(kept -> ShownState.of(kept.outcome()) == row.shownState())
-            .or(() -> Optional.of(views.summary(row)))
-        : Optional.empty();
+    return Optional.ofNullable(summaries.get(row.runId()))
+        .filter(kept -> ShownState.of(kept.outcome()) == row.shownState());
   }
 
   private JobView withAbsent(JobView view) {

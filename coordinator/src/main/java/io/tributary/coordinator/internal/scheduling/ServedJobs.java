@@ -527,7 +527,7 @@ public final class ServedJobs implements Jobs {
     }
     if (now.shownState().isEnded() || suspending) { // this process will not see another end
       Optional.ofNullable(ends.remove(now.runId()))
-          .ifPresent(end -> end.complete(statuses.summary(now).orElse(summary.orElseThrow())));
+          .ifPresent(end -> end.complete(summary(now).orElse(summary.orElseThrow())));
     }
     wish.ifPresent(waiting -> waiting.answer().complete(now));
     startQueued();
@@ -547,6 +547,13 @@ public final class ServedJobs implements Jobs {
                     .setMayResume(true))
             .build());
     announce(row(job.runId()));
+  }
+
+  /** Empty until the job has ended. */
+  private Optional<JobSummary> summary(JobRow row) {
+    return row.shownState().isEnded()
+        ? statuses.summary(row).or(() -> Optional.of(withSites(row, views.summary(row))))
+        : Optional.empty();
   }
 
   /** Adds what a runner does not know: which sites were missing, and the job's notes. */
@@ -639,7 +646,7 @@ public final class ServedJobs implements Jobs {
     }
     end(row);
     Optional.ofNullable(ends.remove(row.runId()))
-        .ifPresent(end -> end.complete(views.summary(row(row.runId()))));
+        .ifPresent(end -> end.complete(summary(row(row.runId())).orElseThrow()));
     answerIdle();
     return CompletableFuture.completedFuture(row(row.runId()));
   }
@@ -666,8 +673,7 @@ public final class ServedJobs implements Jobs {
     if (failure.isPresent()) {
       return CompletableFuture.failedFuture(failure.get());
     }
-    return statuses
-        .summary(row)
+    return summary(row)
         .map(CompletableFuture::completedFuture)
         .orElseGet(() -> ends.computeIfAbsent(row.runId(), runId -> new CompletableFuture<>()));
   }
