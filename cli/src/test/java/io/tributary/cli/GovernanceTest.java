@@ -201,11 +201,10 @@ class GovernanceTest extends ExampleFederation {
   void quietHoursInTheMiddleOfAJobFailNoRound() throws Exception {
     add("north.yaml", "policy: {quiet-hours: 00:00-00:01 UTC}");
     change("job.yaml", "rounds: 2", "rounds: 1000");
-    // A task that is offered just as the quiet hours begin costs one attempt. Waiting costs none.
     change(
         "job.yaml",
         "cohort: 2",
-        "cohort: 2, max-attempts: 2, rejoin-grace-millis: 1000, start-wait-millis: 1000");
+        "cohort: 2, max-attempts: 1, rejoin-grace-millis: 1000, start-wait-millis: 1000");
     change("north.yaml", "port: \\d+", "port: " + coordinator.port());
 
     AtomicBoolean quiet = new AtomicBoolean();
@@ -226,7 +225,7 @@ class GovernanceTest extends ExampleFederation {
     quiet.set(true);
     await("job list --config ~coordinator.yaml", "waits for north: quiet hours");
     int tasks = audit("north", "took-task").size();
-    assertThatThrownBy(() -> job.get(4_400, TimeUnit.MILLISECONDS))
+    assertThatThrownBy(() -> job.get(2_200, TimeUnit.MILLISECONDS))
         .as("longer than all its waits")
         .isInstanceOf(TimeoutException.class);
     assertThat(audit("north", "took-task")).hasSize(tasks);

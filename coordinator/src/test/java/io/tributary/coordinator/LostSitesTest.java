@@ -61,6 +61,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a serving coordinator does about absent and declining sites, in virtual time. */
 class LostSitesTest {
@@ -83,6 +85,7 @@ class LostSitesTest {
     final WireConnection connection;
     String decline;
     boolean undecided;
+    TaskId.Kind restsAt;
     int minQuorum;
     int pinnedCohort;
     boolean limitsSteps;
@@ -138,6 +141,10 @@ class LostSitesTest {
         offers.add(task);
         if (decline != null) {
           listener.control(connection, ClientMessages.refused(task, decline));
+        } else if (task.kind() == restsAt) {
+          listener.control(
+              connection,
+              ClientMessages.consent(task.runId(), Verdict.VERDICT_RESTS, "quiet hours"));
         } else if (task.kind() == TaskId.Kind.EVALUATE) {
           listener.control(
               connection, ClientMessages.report(task, 10, 10, List.of(), List.of(), List.of()));
@@ -422,6 +429,57 @@ class LostSitesTest {
     north.answer(view("study").runId());
     timer.advance(1_100);
     assertThat(south.trainings()).isOne();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"rejoin-grace-millis: 1000", "deadline-millis: 1000"})
+  void aTaskThatIsOfferedAsQuietHoursBeginUsesUpNoAttempt(String firstToExpire) {
+    serve("north");
+    Site north = connect("north");
+    north.restsAt = TaskId.Kind.TRAIN;
+    submit("study", "round: {cohort: 1, max-attempts: 1, " + firstToExpire + "}");
+
+    for (int day = 1; day <= 3; day++) {
+      timer.advance(DAY_MILLIS / 2);
+      assertThat(view("study").reason()).isEqualTo("waits for north: quiet hours");
+      assertThat(north.trainings()).isEqualTo(day);
+      north.answer(view("study").runId());
+    }
+  }
+
+  @Test
+  void afterQuietHoursAJobHasExactlyItsStatedAttempts() {
+    serve("north");
+    Site north = connect("north");
+    north.restsAt = TaskId.Kind.TRAIN;
+    submit("study", "round: {cohort: 1, max-attempts: 2, deadline-millis: 1000}");
+    timer.advance(DAY_MILLIS / 2);
+
+    north.restsAt = null;
+    north.answer(view("study").runId());
+    timer.advance(60_000);
+
+    assertThat(view("study").state()).isEqualTo("failed");
+    assertThat(north.trainings()).isEqualTo(1 + 2);
+  }
+
+  @Test
+  void statisticsThatAreAskedAsQuietHoursBeginAreAskedAgainAfterThem() {
+    serve("north");
+    Site north = connect("north");
+    north.restsAt = TaskId.Kind.EVALUATE;
+    now(
+        core.jobs()
+            .submit(
+                JobSpec.fromYaml(
+                    "{name: study, objective: statistics, data: {columns: [age]}, round: {cohort: 1, max-attempts: 1}}")));
+    timer.advance(DAY_MILLIS / 2);
+    assertThat(view("study").reason()).isEqualTo("waits for north: quiet hours");
+
+    north.answer(view("study").runId());
+    timer.advance(1_000);
+
+    assertThat(north.offers).hasSize(2);
   }
 
   @Test

@@ -342,6 +342,13 @@ public final class JobRunner {
     open.ifPresent(phase -> phase.declined(site, why));
   }
 
+  /**
+   * A site waits for its steward, its data or the end of its quiet hours. That costs no attempt.
+   */
+  public void postponed(SiteName site) {
+    open.ifPresent(phase -> phase.postponed(site));
+  }
+
   /** Lets a round that waits for sites ask one again whose task has failed. */
   public void askAgain(SiteName site) {
     if (connected.contains(site) && onlyWaits()) {
@@ -757,14 +764,13 @@ public final class JobRunner {
    */
   private boolean hasLostNeededSite(EvaluationState.Finished evaluation) {
     JobSpec job = context.spec();
-    if (isHalted()
-        || !context.outlastsLostSites()
-        || (job.rounds() > 0 && job.analysis() == null && !job.masksUpdates())) {
+    if (isHalted() || (job.rounds() > 0 && job.analysis() == null && !job.masksUpdates())) {
       return false;
     }
     List<SiteName> lost =
         evaluation.tasks().entrySet().stream()
             .filter(task -> task.getValue().state() instanceof SiteState.Dropped)
+            .filter(task -> context.outlastsLostSites() || task.getValue().postponed())
             .map(Map.Entry::getKey)
             .toList();
     return !lost.isEmpty()

@@ -59,6 +59,14 @@ abstract class Phase {
     }
   }
 
+  /** A site takes no task for now. Its answer may have crossed an offer. */
+  void postponed(SiteName site) {
+    SiteTask task = state().tasks().get(site);
+    if (task != null && task.isOpen()) {
+      happened(new RoundEvent.TaskPostponed(context.now(), site, task.attempt()));
+    }
+  }
+
   /** Whether a task belongs to this phase, in any attempt. */
   abstract boolean owns(TaskId task);
 

@@ -18,6 +18,7 @@ public sealed interface EvaluationEvent
   sealed interface OfTask extends EvaluationEvent
       permits RoundEvent.TaskAccepted,
           RoundEvent.TaskRefused,
+          RoundEvent.TaskPostponed,
           RoundEvent.Ejected,
           RoundEvent.WorkAdvanced,
           OfReport {

@@ -207,6 +207,8 @@ public final class EvaluationMachine {
       return task.with(SiteState.Refused.ejected());
     } else if (event instanceof RoundEvent.TaskRefused refused) {
       return task.with(SiteState.Refused.declined(refused.reason()));
+    } else if (event instanceof RoundEvent.TaskPostponed) {
+      return task.postponing();
     } else if (event instanceof RoundEvent.TaskAccepted) {
       return task.state() instanceof SiteState.Offered ? task.with(new SiteState.Accepted()) : task;
     } else if (event instanceof RoundEvent.WorkAdvanced work) {

@@ -42,6 +42,10 @@ public sealed interface RoundEvent {
   record TaskRefused(long nowMillis, SiteName site, int attempt, String reason)
       implements OfTask, EvaluationEvent.OfTask {}
 
+  /** The site takes no task for now. The job sees it as disconnected until it does again. */
+  record TaskPostponed(long nowMillis, SiteName site, int attempt)
+      implements OfTask, EvaluationEvent.OfTask {}
+
   /** The coordinator's operator has ejected the site, which may be away. */
   record Ejected(long nowMillis, SiteName site, int attempt)
       implements OfTask, EvaluationEvent.OfTask {}

@@ -87,7 +87,7 @@ public final class RoundMachine {
 
   /**
    * Makes the machine of one round. If it outlasts lost sites, an attempt that has lost one does
-   * not count.
+   * not count. An attempt that a site has postponed never counts.
    */
   public RoundMachine(RoundPlan plan, boolean outlastsLostSites) {
     this.plan = plan;
@@ -487,9 +487,12 @@ public final class RoundMachine {
 
   /** An attempt in which a site declined does not count, unless that site was asked again. */
   private boolean isLast(Roster roster, SiteTasks tasks) {
+    if (excuses(roster.attempt(), tasks)) {
+      return false;
+    }
+    int counted = roster.attempt() - roster.excused();
     if (outlastsLostSites) {
-      return roster.attempt() - roster.excused() >= plan.maxAttempts()
-          && !excuses(roster.attempt(), tasks);
+      return counted >= plan.maxAttempts();
     }
     long declined =
         roster.known(tasks).values().stream()
@@ -497,7 +500,7 @@ public final class RoundMachine {
             .map(SiteTask::attempt)
             .distinct()
             .count();
-    return roster.attempt() - declined >= plan.maxAttempts();
+    return counted - declined >= plan.maxAttempts();
   }
 
   private boolean excuses(int attempt, SiteTasks tasks) {
@@ -509,9 +512,9 @@ public final class RoundMachine {
 
   /** Whether an attempt without a quorum is repeated in any case, because it has lost a site. */
   public boolean hasLostSite(int attempt, SiteTasks tasks) {
-    return outlastsLostSites
-        && attempt < MAX_ATTEMPTS_WITH_LOST_SITES
+    return attempt < MAX_ATTEMPTS_WITH_LOST_SITES
         && tasks.values().stream()
+            .filter(task -> outlastsLostSites || task.postponed())
             .anyMatch(task -> task.isAway() || task.state() instanceof SiteState.Dropped);
   }
 
@@ -700,6 +703,9 @@ public final class RoundMachine {
       effects.add(new RoundEffect.RefuseTask(event.site(), task.attempt(), done.state().reason()));
       effects.add(new RoundEffect.EraseUpload(event.site(), task.attempt()));
       return done;
+    }
+    if (event instanceof RoundEvent.TaskPostponed) {
+      return task.postponing();
     }
     if (task.lostAtMillis().isPresent()) {
       return task; // a word from a connection that is gone

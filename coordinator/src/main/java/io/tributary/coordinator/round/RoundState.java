@@ -30,7 +30,8 @@ public sealed interface RoundState extends PhaseState {
    * Who is there, and what earlier attempts left behind.
    *
    * @param attempt from 1
-   * @param excused how many earlier attempts do not count, because a site was lost or declined
+   * @param excused how many earlier attempts do not count, because a site was lost, declined or
+   *     postponed its task
    * @param connected sites connected now
    * @param retained durable updates of earlier attempts: they count in this one
    * @param excluded sites that refused or whose update failed a check in an earlier attempt, with

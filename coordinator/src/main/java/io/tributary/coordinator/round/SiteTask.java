@@ -12,9 +12,15 @@ import java.util.OptionalLong;
  * @param lostAtMillis since when the site is disconnected, if it is
  * @param rejoins how often the site came back while the task was open
  * @param patience how long the others wait for it
+ * @param postponed whether the site has said that it takes the task later, as in its quiet hours
  */
 public record SiteTask(
-    int attempt, SiteState state, OptionalLong lostAtMillis, int rejoins, Patience patience) {
+    int attempt,
+    SiteState state,
+    OptionalLong lostAtMillis,
+    int rejoins,
+    Patience patience,
+    boolean postponed) {
   /** How long a phase stays open for a site when all others have answered. */
   public enum Patience {
     /** Until it answers, stalls, or the deadline passes. */
@@ -35,25 +41,29 @@ public record SiteTask(
 
   /** A task of a site that is waited for. */
   public SiteTask(int attempt, SiteState state, OptionalLong lostAtMillis, int rejoins) {
-    this(attempt, state, lostAtMillis, rejoins, Patience.FULL);
+    this(attempt, state, lostAtMillis, rejoins, Patience.FULL, false);
   }
 
   static SiteTask offered(int attempt, Patience patience) {
-    return new SiteTask(attempt, new SiteState.Offered(), OptionalLong.empty(), 0, patience);
+    return new SiteTask(attempt, new SiteState.Offered(), OptionalLong.empty(), 0, patience, false);
   }
 
   SiteTask with(SiteState next) {
-    return new SiteTask(attempt, next, lostAtMillis, rejoins, patience);
+    return new SiteTask(attempt, next, lostAtMillis, rejoins, patience, postponed);
   }
 
   SiteTask lostAt(long nowMillis) {
-    return new SiteTask(attempt, state, OptionalLong.of(nowMillis), rejoins, patience);
+    return new SiteTask(attempt, state, OptionalLong.of(nowMillis), rejoins, patience, postponed);
+  }
+
+  SiteTask postponing() {
+    return new SiteTask(attempt, state, lostAtMillis, rejoins, patience, true);
   }
 
   /** The task starts over under its old key; the site itself knows what of it is already done. */
   SiteTask reoffered() {
     return new SiteTask(
-        attempt, new SiteState.Offered(), OptionalLong.empty(), rejoins + 1, patience);
+        attempt, new SiteState.Offered(), OptionalLong.empty(), rejoins + 1, patience, false);
   }
 
   /** Drops the site if it has been away for the whole grace. */
@@ -61,13 +71,13 @@ public record SiteTask(
     return isAway() && nowMillis - lostAtMillis.getAsLong() >= graceMillis
         ? with(
             new SiteState.Dropped(
-                "it disconnected while %s, and did not return within %s"
-                    .formatted(activity(), Durations.ofMillis(graceMillis))))
+                "%s, and did not return within %s"
+                    .formatted(departure(), Durations.ofMillis(graceMillis))))
         : this;
   }
 
   SiteTask waitedFor(Patience other) {
-    return new SiteTask(attempt, state, lostAtMillis, rejoins, other);
+    return new SiteTask(attempt, state, lostAtMillis, rejoins, other, postponed);
   }
 
   /** Whether the site is connected and something is expected from it. */
@@ -93,9 +103,7 @@ public record SiteTask(
       return this;
     }
     return lostAtMillis.isPresent()
-        ? with(
-            new SiteState.Dropped(
-                "it disconnected while " + activity() + ", and was still away when " + closing))
+        ? with(new SiteState.Dropped(departure() + ", and was still away when " + closing))
         : with(new SiteState.Late("it was still " + activity() + " when " + closing));
   }
 
@@ -133,6 +141,10 @@ public record SiteTask(
   /** Whether the site is not asked again in the round. */
   public boolean isExcluding() {
     return state instanceof SiteState.Refused && !isEjected();
+  }
+
+  private String departure() {
+    return postponed ? "it postponed its task" : "it disconnected while " + activity();
   }
 
   private String activity() {

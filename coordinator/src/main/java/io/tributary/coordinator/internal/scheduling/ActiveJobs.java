@@ -679,6 +679,8 @@ final class ActiveJobs {
     }
     if (declines) {
       job.runner.declined(site, answer.reason());
+    } else if (!available) {
+      job.runner.postponed(site);
     }
     job.runner.absent(site, available ? null : answer.reason());
   }
