@@ -40,7 +40,10 @@ import org.junit.jupiter.api.io.TempDir;
 class MuteSiteTest {
   private static final int ROUNDS = 6;
   private static final int CONTROL_FRAME = 1;
-  private static final int NEVER_FINISHED_BYTES = 1_000;
+  private static final int NEVER_FINISHED_BYTES = 100_000;
+
+  /** The protocol closes a connection that brings fewer bytes than this in 30 seconds. */
+  private static final int LIFE_SIGN_BYTES = 256;
 
   @TempDir private Path directory;
   private TlsFederation federation;
@@ -104,7 +107,9 @@ class MuteSiteTest {
     return records;
   }
 
-  /** Says hello, and after the welcome a frame that never ends, a byte every two seconds. */
+  /**
+   * Says hello, and after the welcome a frame that never ends, just fast enough to stay connected.
+   */
   private SSLSocket trickle(ScheduledExecutorService clock, int port) throws Exception {
     TlsMaterial material = TlsMaterial.loadSite(federation.certificates("mute"), Clock.systemUTC());
     KeyStore store = KeyStore.getInstance("PKCS12");
@@ -136,7 +141,7 @@ class MuteSiteTest {
         clock.scheduleAtFixedRate(
             () -> {
               try {
-                out.write(0);
+                out.write(new byte[LIFE_SIGN_BYTES]);
               } catch (IOException e) {
                 throw new UncheckedIOException(e);
               }
