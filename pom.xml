@@ -125,7 +125,7 @@
     <llama.version>4.2.0</llama.version>
     <minilm.version>1.11.0-beta19</minilm.version>
     <tests.excluded>slow</tests.excluded>
-    <!-- Fault schedules that CI plays; every build plays a tenth, and the repeats ten times as many. -->
+    <!-- Fault schedules of the slow tests. The quick ones play a tenth, and the repeats ten times as many. -->
     <tributary.schedules>1000</tributary.schedules>
     <!-- Cases of each property test. -->
     <tests.tries>250</tests.tries>

@@ -8,7 +8,6 @@ import io.tributary.common.wire.TaskId;
 import io.tributary.lab.faults.process.FakeProcess;
 import java.io.IOException;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 
 /**
@@ -18,15 +17,20 @@ import java.util.function.ToLongFunction;
 final class FakeTaskExecutor implements TaskExecutor {
   private static final long STEP_MILLIS = 20_000;
 
+  /** A real trainer notices a cancellation after its current batch, however much work is left. */
+  private static final long BATCH_MILLIS = 200;
+
   private final FakeProcess process;
-  private final LongSupplier durationMillis;
+  private final ToLongFunction<TaskId> durationMillis;
   private final ToLongFunction<TaskId> extraMillis;
   private Piece<?> running;
   private Piece<?> waiting;
 
   /** During its {@code extraMillis}, a piece of work reports steady progress. */
   FakeTaskExecutor(
-      FakeProcess process, LongSupplier durationMillis, ToLongFunction<TaskId> extraMillis) {
+      FakeProcess process,
+      ToLongFunction<TaskId> durationMillis,
+      ToLongFunction<TaskId> extraMillis) {
     this.extraMillis = extraMillis;
     this.process = process;
     this.durationMillis = durationMillis;
@@ -36,7 +40,7 @@ final class FakeTaskExecutor implements TaskExecutor {
   public <R> Ticket submit(
       TaskId task, Work<R> work, ProgressListener progress, Consumer<Ending<R>> whenEnded) {
     process.requireAlive();
-    Piece<R> piece = new Piece<>(task.toString(), work, progress, whenEnded);
+    Piece<R> piece = new Piece<>(task, work, progress, whenEnded);
     piece.steps = extraMillis.applyAsLong(task) / STEP_MILLIS;
     Piece<?> replaced = waiting;
     waiting = piece;
@@ -52,21 +56,21 @@ final class FakeTaskExecutor implements TaskExecutor {
       Piece<?> next = waiting;
       waiting = null;
       running = next;
-      process.later(durationMillis.getAsLong(), () -> next.step(0));
+      process.later(durationMillis.applyAsLong(next.task), () -> next.step(0));
     }
   }
 
   /** One piece of work. */
   private final class Piece<R> implements Ticket, TaskControl {
-    private final String name;
+    private final TaskId task;
     private final Work<R> work;
     private final ProgressListener progress;
     private final Consumer<Ending<R>> whenEnded;
     private boolean cancelled;
     private long steps;
 
-    Piece(String name, Work<R> work, ProgressListener progress, Consumer<Ending<R>> whenEnded) {
-      this.name = name;
+    Piece(TaskId task, Work<R> work, ProgressListener progress, Consumer<Ending<R>> whenEnded) {
+      this.task = task;
       this.work = work;
       this.progress = progress;
       this.whenEnded = whenEnded;
@@ -78,6 +82,8 @@ final class FakeTaskExecutor implements TaskExecutor {
       if (this == waiting) {
         waiting = null;
         process.later(0, this::endCancelled);
+      } else if (this == running) {
+        process.later(BATCH_MILLIS, () -> step(steps));
       }
     }
 
@@ -86,6 +92,9 @@ final class FakeTaskExecutor implements TaskExecutor {
     }
 
     void step(long done) {
+      if (this != running) {
+        return;
+      }
       if (cancelled || done == steps) {
         run();
       } else {
@@ -115,7 +124,7 @@ final class FakeTaskExecutor implements TaskExecutor {
         process.defects().add(e);
         return new Ending.Refused<>("training failed: " + e.getClass().getSimpleName());
       } catch (Exception e) {
-        throw new IllegalStateException(name + " failed", e);
+        throw new IllegalStateException(task + " failed", e);
       }
     }
 
@@ -128,7 +137,7 @@ final class FakeTaskExecutor implements TaskExecutor {
     @Override
     public void checkNotCancelled() {
       if (cancelled) {
-        throw new TaskCancelledException(name);
+        throw new TaskCancelledException(task.toString());
       }
     }
   }

@@ -99,6 +99,11 @@ public record Schedule(
     return Math.abs(seed) >= STUDIES;
   }
 
+  /** Missing a round's last attempt ends the job, so it happens only in a schedule with faults. */
+  boolean mayStraggle(int attempt) {
+    return stragglers && (attempt < job.round().maxAttempts() || !faults.isEmpty());
+  }
+
   /** Returns all jobs, {@link #job} first. */
   List<JobSpec> jobs() {
     return hasStudies() ? Studies.jobs(this) : List.of(job);

@@ -9,6 +9,7 @@ import io.tributary.client.SitePolicy;
 import io.tributary.client.SiteSetup;
 import io.tributary.client.SiteTraining;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.wire.TaskId;
 import io.tributary.lab.faults.process.FakeProcess;
 import java.nio.file.Path;
 import java.util.List;
@@ -99,9 +100,9 @@ final class SimulatedClient extends SimulatedHost {
   }
 
   /** Mostly as usual, now and then much longer. */
-  private long durationMillis() {
+  private long durationMillis(TaskId task) {
     boolean straggles = world.events.random().nextInt(STRAGGLING_ODDS) == 0;
-    long factor = straggles && world.schedule.stragglers() ? STRAGGLING_FACTOR : 1;
+    long factor = straggles && world.schedule.mayStraggle(task.attempt()) ? STRAGGLING_FACTOR : 1;
     return factor * usualMillis * (50 + world.events.random().nextInt(100)) / 100;
   }
 

@@ -23,8 +23,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The real coordinator and the real sites keep every promise, whatever goes wrong. */
+@Tag("sized")
 class SimulationTest {
-  /** Schedules that CI plays; every build plays a tenth, and the repeats ten times as many. */
+  /**
+   * The slow tests play so many schedules, the quick ones a tenth, and the repeats ten times as
+   * many.
+   */
   private static final long SCHEDULES = Long.getLong("tributary.schedules", 1_000);
 
   private static final long[] ONCE_BROKEN = {
@@ -75,8 +79,8 @@ class SimulationTest {
   @Test
   @Tag("slow")
   void everyPromiseIsKeptWithABaseModelInManySchedulesAndWithMasks() throws InterruptedException {
-    play(Schedule.FINE_TUNING + 41, Schedule.FINE_TUNING + 600);
-    play(-Schedule.FINE_TUNING - 30, -Schedule.FINE_TUNING);
+    play(Schedule.FINE_TUNING + 41, Schedule.FINE_TUNING + SCHEDULES * 3 / 5);
+    play(-Schedule.FINE_TUNING - SCHEDULES / 32, -Schedule.FINE_TUNING);
   }
 
   @Test
@@ -197,11 +201,11 @@ class SimulationTest {
   @Tag("slow")
   void theModelIsThatOfTheRunWithoutFaultsWhenTheParticipantsAreTheSame() {
     assertThat(
-            LongStream.rangeClosed(1, 400)
+            LongStream.rangeClosed(1, SCHEDULES * 2 / 5)
                 .parallel()
                 .filter(SimulationTest::endsAsWithoutFaults)
                 .count())
-        .isGreaterThan(100);
+        .isGreaterThan(SCHEDULES / 10);
   }
 
   /** Whether the schedule can be compared; fails if its model is another one. */
@@ -234,14 +238,11 @@ class SimulationTest {
             drawn.calmAfterMillis());
     Outcome faulty = Simulation.run(everybody, Build.SOUND, 0);
     assertThat(faulty.violation()).as("seed %d", seed).isEmpty();
-    // Either may fail for good, when a site trains beyond the deadline too often.
+    // It may fail for good, when a site trains beyond the deadline too often.
     if (faulty.deaths() == 0 || faulty.publishedRounds() < everybody.job().rounds()) {
       return false;
     }
     Outcome faultless = Simulation.run(everybody.withoutFaults(), Build.SOUND, 0);
-    if (faultless.publishedRounds() < everybody.job().rounds()) {
-      return false;
-    }
     assertThat(faulty.finalDigest())
         .as("seed %d", seed)
         .isEqualTo(faultless.finalDigest())
@@ -253,25 +254,11 @@ class SimulationTest {
   @Tag("slow")
   void withoutFaultsNothingIsDroppedAndNobodyDies() {
     for (long seed = 1; seed <= 50; seed++) {
-      Schedule drawn = Schedule.of(seed).withoutFaults();
-      Outcome verdict = Simulation.run(drawn, Build.SOUND, 0);
+      Outcome verdict = Simulation.run(Schedule.of(seed).withoutFaults(), Build.SOUND, 0);
       assertThat(verdict.violation()).as("seed %d", seed).isEmpty();
-      // By chance, stragglers can miss the stated deadline in every attempt.
-      if (drawn.stragglers() && verdict.outcome().contains("failed: the deadline")) {
-        Schedule punctual =
-            new Schedule(
-                seed,
-                drawn.sites(),
-                drawn.noisy(),
-                drawn.twin(),
-                /* stragglers= */ false,
-                drawn.keeping(),
-                drawn.job(),
-                drawn.faults(),
-                drawn.calmAfterMillis());
-        verdict = Simulation.run(punctual, Build.SOUND, 0);
-      }
-      assertThat(verdict.publishedRounds()).isEqualTo(verdict.schedule().job().rounds());
+      assertThat(verdict.publishedRounds())
+          .as("seed %d", seed)
+          .isEqualTo(verdict.schedule().job().rounds());
       assertThat(verdict.deaths()).isZero();
     }
   }
