@@ -11,7 +11,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the tests of tributary.py, and the notebook, against the distribution. */
@@ -32,10 +31,20 @@ class PythonIT {
     python(EXAMPLES, "numpy").unittest("test_tributary.Quick");
   }
 
-  @ParameterizedTest
-  @CsvSource({"Hard, 'numpy, pip'", "Real, numpy", "Torch, 'torch, sklearn'"})
-  void theOtherClaimsOfThePythonTestsHold(String tests, String needs) throws Exception {
-    python(EXAMPLES, needs).unittest("test_tributary." + tests);
+  @Test
+  @Tag("release")
+  void killsLongPathsAndChangedStudiesAreHandled() throws Exception {
+    python(EXAMPLES, "numpy, pip").unittest("test_tributary.Hard");
+  }
+
+  @Test
+  void aRealFederationTrainsAClass() throws Exception {
+    python(EXAMPLES, "numpy").unittest("test_tributary.Real");
+  }
+
+  @Test
+  void pyTorchTrainersLearnAndRepeat() throws Exception {
+    python(EXAMPLES, "torch, sklearn").warmUnittest("test_tributary.Torch");
   }
 
   @Test
@@ -46,7 +55,7 @@ class PythonIT {
   @ParameterizedTest
   @ValueSource(strings = {"test_server_functions", "test_corrections"})
   void thePackageRunsNewAndPublishedAlgorithms(String tests) throws Exception {
-    python(PACKAGE, "torch, pandas").unittest(tests);
+    python(PACKAGE, "torch, pandas").warmUnittest(tests);
   }
 
   private PythonTests pythonOf(String variable, String needs) {
@@ -56,30 +65,36 @@ class PythonIT {
   }
 
   @Test
+  @Tag("release")
   void workersAreNewProcessesWithTheScriptsCodeAndLoseNoLine() throws Exception {
     python(PACKAGE, "torch").unittest("test_workers");
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"test_flower", "test_strategies"})
-  void flowerAppsRunUnchangedAndGiveFlowersModel(String tests) throws Exception {
-    pythonOf("TRIBUTARY_TEST_TRANSFORMERS", "flwr").unittest(tests);
+  @Test
+  void flowerAppsRunUnchangedAndGiveFlowersModel() throws Exception {
+    pythonOf("TRIBUTARY_TEST_TRANSFORMERS", "flwr").warmUnittest("test_flower");
   }
 
   @Test
-  @Tag("if-time")
+  @Tag("release")
+  void soDoAppsWithTheirOwnStrategy() throws Exception {
+    pythonOf("TRIBUTARY_TEST_TRANSFORMERS", "flwr").warmUnittest("test_strategies");
+  }
+
+  @Test
+  @Tag("release")
   void soTheyDoWithTheOldestFlower() throws Exception {
-    pythonOf("TRIBUTARY_TEST_OLD_FLOWER", "Flower 1.22").unittest("test_strategies");
+    pythonOf("TRIBUTARY_TEST_OLD_FLOWER", "Flower 1.22").warmUnittest("test_strategies");
   }
 
   @Test
-  @Tag("if-time")
+  @Tag("release")
   void aPapersExperimentGoesFromItsDataToItsPlotAndToMlflow() throws Exception {
     pythonOf("TRIBUTARY_TEST_TRANSFORMERS", "peft and mlflow").unittest("test_paper");
   }
 
   @Test
-  @Tag("if-time")
+  @Tag("release")
   void theNotebookRunsFromTopToBottom() throws Exception {
     assertThat(
             python(EXAMPLES, "nbconvert, ipykernel, sklearn, matplotlib")

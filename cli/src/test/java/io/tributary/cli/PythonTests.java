@@ -24,7 +24,15 @@ record PythonTests(String python, Path modules, Path scratch) {
 
   /** Runs a module or class of tests. A skip among them becomes a skip of the calling test. */
   void unittest(String tests) throws IOException, InterruptedException {
-    String said = run("unittest", "--verbose", tests);
+    requireAllRan(run("unittest", "--verbose", tests));
+  }
+
+  /** The same with one JVM for all simulations, for tests that are not about that process. */
+  void warmUnittest(String tests) throws IOException, InterruptedException {
+    requireAllRan(run("warm_unittest", "--verbose", tests));
+  }
+
+  private static void requireAllRan(String said) {
     assumeFalse(
         SOME_SKIPPED.matcher(said).find(),
         () ->

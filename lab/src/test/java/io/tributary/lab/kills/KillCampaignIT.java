@@ -67,7 +67,7 @@ class KillCampaignIT {
   /** One for every moment of a round, and some to spare: all tests share the undisturbed run. */
   private static final int ROUNDS = IN_ROUNDS.size() + 4;
 
-  private static final int ROUNDS_OF_MANY_KILLS = 70;
+  private static final int SPARE_ROUNDS = 20;
 
   @TempDir Path directory;
 
@@ -155,7 +155,7 @@ class KillCampaignIT {
   }
 
   @Test
-  @Tag("if-time")
+  @Tag("sized")
   @Timeout(value = 2, unit = TimeUnit.HOURS)
   void manyKillsAtAnyInstantLoseNothingAndCountNothingTwice() throws Exception {
     long seed = Long.getLong("tributary.kills.seed", 1);
@@ -179,7 +179,7 @@ class KillCampaignIT {
    * the job goes on.
    */
   private int kill(Random random, int kills) throws Exception {
-    int rounds = ROUNDS_OF_MANY_KILLS;
+    int rounds = kills + SPARE_ROUNDS;
     String calm = KillCampaign.calmDigest(rounds, KillCampaign.WIDTH);
     try (KillCampaign campaign = campaign("random-" + random.nextInt(1_000_000), rounds)) {
       campaign.startAll();

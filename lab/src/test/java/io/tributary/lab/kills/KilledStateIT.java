@@ -41,7 +41,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Kills as in {@link KillCampaignIT}, in jobs that have more to lose than a model: a privacy
@@ -49,6 +48,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("slow")
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
+@Tag("sized")
 class KilledStateIT {
   @TempDir Path directory;
 
@@ -68,11 +68,11 @@ class KilledStateIT {
                 + "privacy: {protect: record, epsilon: 8, delta: 1.0e-5}");
     try (KillCampaign campaign = new KillCampaign(directory, job)) {
       campaign.startAll();
-      for (int i = 0; i < kills; i++) {
+      for (int i = 0; i < Math.max(kills, 2 * moments.size()); i++) {
         String site = KillCampaign.SITES.get(random.nextInt(3));
         if (i % 2 == 0) {
           campaign.killAt(site, moments.get(i / 2 % moments.size()), 1 + random.nextInt(2));
-        } else {
+        } else if (i < kills) {
           TimeUnit.MILLISECONDS.sleep(random.nextInt(2_000)); // the instant of the kill, not a wait
           campaign.killNow(random.nextInt(4) == 0 ? KillCampaign.COORDINATOR : site);
         }
@@ -195,30 +195,24 @@ class KilledStateIT {
     return Math.max(5, Integer.getInteger("tributary.kills", 200) / 8);
   }
 
-  @ParameterizedTest
-  @CsvSource(
-      delimiter = '|',
-      textBlock =
-          """
-  ''|algorithm: {name: scaffold, sites: 3};update: {encoding: int8}
-  'personal: ["*.bias"], '|algorithm: {name: fednova}
-  """)
-  void anAlgorithmWithStateOrNotesEndsWithTheSameBitsAtEverySite(String personal, String lines)
-      throws Exception {
-    int rounds = 2 * killsOfEachAlgorithm() + 2;
-    endsWithTheSameBitsAtEverySite(jobWith(rounds, personal, lines));
+  @Test
+  void anAlgorithmWithStateEndsWithTheSameBitsAtEverySite() throws Exception {
+    String lines = "algorithm: {name: scaffold, sites: 3};update: {encoding: int8}";
+    endsWithTheSameBitsAtEverySite(jobWith(2 * killsOfEachAlgorithm() + 2, "", lines));
   }
 
   @ParameterizedTest
   @Tag("release")
-  @ValueSource(
-      strings = {
-        "algorithm: {name: feddyn, sites: 3};update: {encoding: top-k}",
-        "algorithm: {name: ditto}",
-        "algorithm: {name: q-fedavg}"
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "'personal: [\"*.bias\"], '|algorithm: {name: fednova}",
+        "''|algorithm: {name: feddyn, sites: 3};update: {encoding: top-k}",
+        "''|algorithm: {name: ditto}",
+        "''|algorithm: {name: q-fedavg}"
       })
-  void soDoTheOtherAlgorithms(String lines) throws Exception {
-    anAlgorithmWithStateOrNotesEndsWithTheSameBitsAtEverySite("", lines);
+  void soDoTheOtherAlgorithms(String personal, String lines) throws Exception {
+    endsWithTheSameBitsAtEverySite(jobWith(2 * killsOfEachAlgorithm() + 2, personal, lines));
   }
 
   @Test
@@ -281,7 +275,7 @@ class KilledStateIT {
 
   /** Who is late depends on the clock, so there is no undisturbed model to compare with. */
   @Test
-  @Tag("if-time")
+  @Tag("release")
   void lateUpdatesAreCountedOnceWhoeverIsKilled() throws Exception {
     JobSpec plain = jobWith(10_000, "", ""); // it is stopped long before
     JobSpec job =

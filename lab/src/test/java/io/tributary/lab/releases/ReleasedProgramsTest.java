@@ -3,12 +3,16 @@ package io.tributary.lab.releases;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import java.io.IOException;
 import java.lang.reflect.Method;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -24,20 +28,27 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(300)
 class ReleasedProgramsTest {
   private static final Path PROGRAMS = Path.of("src/test/resources/programs/b11c14c");
-  private static final String RELEASES = "io.tributary.lab.releases.JavaBaseline#all";
 
   @TempDir Path classes;
   @TempDir Path home;
 
+  static Collection<JavaBaseline> releasesWithANewExample() throws IOException {
+    Map<String, JavaBaseline> bySource = new LinkedHashMap<>();
+    for (JavaBaseline release : JavaBaseline.all()) {
+      bySource.putIfAbsent(Files.readString(release.file("TwoSites.java")), release);
+    }
+    return bySource.values();
+  }
+
   @ParameterizedTest
-  @MethodSource(RELEASES)
+  @MethodSource("releasesWithANewExample")
   void theLibraryExampleCompiles(JavaBaseline release) {
     Javac.compile(release.file("TwoSites.java"), classes);
   }
 
   @Tag("slow")
   @ParameterizedTest
-  @MethodSource(RELEASES)
+  @MethodSource("releasesWithANewExample")
   void theLibraryExampleFindsItsLine(JavaBaseline release) throws Exception {
     Object line =
         call(release.file("TwoSites.java"), "io.tributary.examples.library.TwoSites", "train");

@@ -1,0 +1,37 @@
+package io.tributary.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.PrintStream;
+import java.util.Arrays;
+
+/**
+ * Runs one command after another for warm_unittest.py. A line of input is a JSON array with the
+ * files for standard output and error, and then the command's words. The answer is the exit code.
+ */
+public final class WarmCommands {
+  private WarmCommands() {}
+
+  public static void main(String[] arguments) throws IOException {
+    PrintStream answers = System.out;
+    BufferedReader requests = new BufferedReader(new InputStreamReader(System.in, UTF_8));
+    for (String line = requests.readLine(); line != null; line = requests.readLine()) {
+      answers.println(run(new ObjectMapper().readValue(line, String[].class)));
+    }
+    System.exit(0);
+  }
+
+  private static int run(String[] request) throws IOException {
+    String[] words = Arrays.copyOfRange(request, 2, request.length);
+    try (PrintStream out = new PrintStream(request[0], UTF_8);
+        PrintStream err = new PrintStream(request[1], UTF_8)) {
+      System.setOut(out);
+      System.setErr(err);
+      return Main.commandLine(words).execute(words);
+    }
+  }
+}
