@@ -4,16 +4,26 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: '17 2 * * 0'
+  workflow_dispatch:
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: true
 
 jobs:
   verify:
+    # A change runs the first part. The weekly run, and one that is started by hand, run all.
+    strategy:
+      fail-fast: false
+      matrix:
+        part: >-
+          ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request') && '["change"]'
+          || '["change", "release", "packages", "repeats", "kills", "measures", "platforms"]') }}
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     # .ci/run installs Debian's packages, as root. The init process reaps what the kill tests leave.
@@ -36,4 +46,4 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2.0.5
         with:
           init-shell: none
-      - run: .ci/run
+      - run: .ci/run --all ${{ matrix.part }}

@@ -13,7 +13,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** The commands of the tutorial, on the real model and in fewer rounds. */
 @Tag("slow")
 @Timeout(1200)
-@Tag("if-time")
 class ChatTutorialIT {
   @Test
   void threeFoldersBecomeAnAssistantThatAnswersAlikeInLlamaCpp(@TempDir Path directory)

@@ -122,6 +122,7 @@ class DemoIT {
   }
 
   @Test
+  @Tag("release")
   void anInterruptLeavesNoProcessAndNoTemporaryFilesBehind() throws Exception {
     Path output = directory.resolve("out");
     Process process = demo(output, "--sites", "2", "--no-kill", "--no-baseline");

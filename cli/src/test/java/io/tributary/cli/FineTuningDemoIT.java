@@ -59,6 +59,7 @@ class FineTuningDemoIT {
   }
 
   @Test
+  @Tag("release")
   void thePretrainedModelIsFineTunedWithTheVectorKernels() throws Exception {
     JsonNode model = ConfigReader.readYamlKeys(Path.of("../examples/jobs/demo.yaml")).path("model");
     try {

@@ -31,6 +31,7 @@ class HeartsDemoIT {
   }
 
   @Test
+  @Tag("release")
   void everyHospitalGetsTheModelAndNoneLoadsTheMathsLibrary() throws Exception {
     Path out = directory.resolve("out");
     ProcessBuilder demo =
@@ -80,7 +81,7 @@ class HeartsDemoIT {
   }
 
   @Test
-  @Tag("if-time")
+  @Tag("release")
   void privateRecordsCostTheHospitalsLittle() throws Exception {
     Path out = directory.resolve("out");
     assertThat(

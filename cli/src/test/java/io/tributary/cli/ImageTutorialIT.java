@@ -12,7 +12,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** The commands of the tutorial, on the real model. */
 @Tag("slow")
 @Timeout(900)
-@Tag("if-time")
 class ImageTutorialIT {
   @Test
   void foldersOfImagesBecomeAPrediction(@TempDir Path directory) throws Exception {

@@ -103,6 +103,7 @@ class PyTorchFineTuningTest extends ExampleFederation {
 
   @Test
   @Tag("slow")
+  @Tag("release")
   void aQuantizedBaseIsTrainedWhereBitsandbytesIsAndServesTheOtherCommands() throws Exception {
     usePython();
     federate("messages");

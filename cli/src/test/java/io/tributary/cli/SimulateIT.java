@@ -117,12 +117,13 @@ class SimulateIT {
 
   /** FederationIT compares a plain job with one thread. */
   @Test
+  @Tag("release")
   void aSimulatedRunWithTwoThreadsGivesTheDeployedRunsModelBitForBit() throws Exception {
     givesTheDeployedRunsModel(2);
   }
 
   @Test
-  @Tag("if-time")
+  @Tag("release")
   void soDoesAMaskedJobWithItsMasksAndWithout() throws Exception {
     Files.writeString(job, JOB + "privacy: {masked: true}");
     givesTheDeployedRunsModel(1);
@@ -164,7 +165,7 @@ class SimulateIT {
   }
 
   @Test
-  @Tag("if-time")
+  @Tag("release")
   void aSweepThatIsKilledGoesOnInTwoProcessesToTheSameDigest() throws Exception {
     String words =
         " sweep --job ../examples/patients/job.yaml --data ../examples/patients/north.csv --sites 3"
@@ -231,6 +232,7 @@ class SimulateIT {
   }
 
   @Test
+  @Tag("release")
   void killedAgainAndAgainItGoesOnToTheSameModel() throws Exception {
     Object[] what = {"--sites", 6, "--dropout", 0.2, "--partition", "dirichlet:0.5"};
     JsonNode whole = simulated(what);

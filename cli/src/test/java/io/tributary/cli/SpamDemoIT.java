@@ -83,7 +83,7 @@ class SpamDemoIT {
 
   @Test
   @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc to measure memory")
-  @Tag("if-time")
+  @Tag("release")
   void findsItsEncoderByItself() throws Exception {
     learns();
   }

@@ -61,6 +61,7 @@ class SurroundingsIT {
   }
 
   @Test
+  @Tag("release")
   void everyNativeLibraryLoadsThoughTheTemporaryDirectoryIsNoexec() throws Exception {
     assumeTrue(
         sh("mkdir tmp; unshare -m mount -t tmpfs none tmp || echo no").isEmpty(),

@@ -101,6 +101,7 @@ class TableDraftTest {
 
   @Test
   @Tag("slow")
+  @Tag("release")
   void thousandsOfColumnsAreDraftedTrainedAndAnsweredWithoutFormulas(@TempDir Path run)
       throws IOException {
     Random random = new Random(1);

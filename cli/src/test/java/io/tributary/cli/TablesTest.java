@@ -396,6 +396,7 @@ class TablesTest extends ExampleFederation {
   }
 
   @Test
+  @Tag("release")
   void fourHospitalsTogetherAreAsGoodAsAllRowsInOnePlace() throws Exception {
     Path hearts = HeartsDemoIT.hearts();
     copy("hearts");

@@ -137,6 +137,7 @@ class TrainersIT {
   }
 
   @Test
+  @Tag("release")
   void aSiteWithPyTorchAndOneWithDl4jLearnTogether() throws Exception {
     learnTogether(process(python("numpy, torch"), "pytorch_mlp.py"), "pytorch_mlp");
   }
@@ -203,7 +204,7 @@ class TrainersIT {
   }
 
   @Test
-  @Tag("if-time")
+  @Tag("release")
   void graphsOfDl4jAndSameDiffLearnAtBothSites() throws Exception {
     // The same job by graphs that name their tensors otherwise: describe says what the job needs.
     for (String kind : List.of("computation-graph", "samediff")) {

@@ -40,6 +40,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -66,8 +68,8 @@ class VisionOracleTest {
   private List<Path> files;
   private int cases;
 
-  @Test
-  void bothBackEndsAndPyTorchAgreeWithTransformers() throws Exception {
+  @BeforeEach
+  void makeImages() throws Exception {
     assumeTrue(
         PYTHON != null, "TRIBUTARY_TEST_TRANSFORMERS names no Python with transformers and PEFT");
     python("make");
@@ -75,27 +77,37 @@ class VisionOracleTest {
     images = SiteImages.read(DataSource.of(directory.resolve("images").toString()), null).get("");
     addPixels();
     System.setProperty("tributary.python", PYTHON);
-    try {
-      for (Engine engine : Engine.values()) {
-        for (String tiny : List.of(ImageSites.VIT, ImageSites.DINOV2)) {
-          add(tiny, "lora", engine == Engine.CPU ? LABELS : CLASSES, engine, false);
-          add(
-              tiny,
-              "full",
-              engine == Engine.ND4J ? NUMBER : CLASSES,
-              engine,
-              engine != Engine.ND4J);
-        }
-        add(ImageSites.DINOV2, "head-only", LABELS, engine, true);
+  }
+
+  @AfterEach
+  void forgetPython() {
+    System.clearProperty("tributary.python");
+  }
+
+  @Test
+  void bothBackEndsAndPyTorchAgreeWithTransformers() throws Exception {
+    for (Engine engine : Engine.values()) {
+      for (String tiny : List.of(ImageSites.VIT, ImageSites.DINOV2)) {
+        add(tiny, "lora", engine == Engine.CPU ? LABELS : CLASSES, engine, false);
+        add(tiny, "full", engine == Engine.ND4J ? NUMBER : CLASSES, engine, engine != Engine.ND4J);
       }
-      add("facebook/dinov2-small", "lora", CLASSES, Engine.CPU, true);
-      add("facebook/dinov2-small", "lora", CLASSES, Engine.ND4J, false);
-      add("google/vit-base-patch16-224", "lora", "", Engine.CPU, false);
-      add("google/vit-base-patch16-224", "lora", CLASSES, Engine.ND4J, false);
-      add("microsoft/resnet-50", "lora", CLASSES, Engine.PYTORCH, true);
-    } finally {
-      System.clearProperty("tributary.python");
+      add(ImageSites.DINOV2, "head-only", LABELS, engine, true);
     }
+    assertAllHold();
+  }
+
+  @Test
+  @Tag("release")
+  void soTheyDoWithRealWeights() throws Exception {
+    add("facebook/dinov2-small", "lora", CLASSES, Engine.CPU, true);
+    add("facebook/dinov2-small", "lora", CLASSES, Engine.ND4J, false);
+    add("google/vit-base-patch16-224", "lora", "", Engine.CPU, false);
+    add("google/vit-base-patch16-224", "lora", CLASSES, Engine.ND4J, false);
+    add("microsoft/resnet-50", "lora", CLASSES, Engine.PYTORCH, true);
+    assertAllHold();
+  }
+
+  private void assertAllHold() throws IOException, InterruptedException {
     String said = python("check");
     System.out.print(said);
     assertThat(said.lines().filter(line -> line.endsWith(" holds"))).hasSize(cases);

@@ -35,6 +35,7 @@ class BenchFinetuneIT {
   }
 
   @Test
+  @Tag("release")
   void bothSidesLearnTheSameFromTheSameBatches() throws Exception {
     String python = System.getenv("TRIBUTARY_TEST_TRANSFORMERS");
     assumeTrue(

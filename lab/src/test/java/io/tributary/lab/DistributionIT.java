@@ -73,7 +73,7 @@ class DistributionIT {
 
   @Test
   @Timeout(1200)
-  @Tag("if-time")
+  @Tag("packages")
   void bothArchivesTrainOnASecondMachineBehindAProxy(@TempDir Path out) throws Exception {
     org.junit.jupiter.api.Assumptions.assumeTrue(
         run(

@@ -100,6 +100,7 @@ class PageIT {
   }
 
   @Test
+  @Tag("release")
   void aFederationIsWatchedAndSteeredThroughKills() throws Exception {
     try (Browser browser = new Browser();
         LocalFederation federation = federation(directory, 40, 20_000)) {

@@ -30,8 +30,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 class UpgradeIT {
   @TempDir Path directory;
 
-  static Stream<Release> firstAndLatest() throws IOException {
-    return Stream.concat(Release.all().stream().limit(1), latest());
+  static Stream<Release> first() throws IOException {
+    return Release.all().stream().limit(1);
   }
 
   static Stream<Release> latest() throws IOException {
@@ -45,13 +45,20 @@ class UpgradeIT {
   }
 
   @ParameterizedTest
-  @MethodSource("firstAndLatest")
+  @MethodSource("latest")
   void bothVersionsTrainTogetherAndTodaysTakesOverInTheMiddleOfAJob(Release release)
       throws Exception {
     succeeds("mixed", release, directory);
   }
 
-  /** The first release has neither stewards nor tables. */
+  /** It has neither stewards nor tables. */
+  @ParameterizedTest
+  @MethodSource("first")
+  @Tag("packages")
+  void soDoesTheFirstRelease(Release release) throws Exception {
+    succeeds("mixed", release, directory);
+  }
+
   @ParameterizedTest
   @MethodSource("latest")
   void aStewardIsAskedByEitherVersionAndTablesGiveTheSameModel(Release release) throws Exception {
@@ -60,7 +67,7 @@ class UpgradeIT {
 
   @ParameterizedTest
   @MethodSource("between")
-  @Tag("release")
+  @Tag("packages")
   void soDoTheReleasesBetweenTheFirstAndTheLatest(Release release) throws Exception {
     succeeds("mixed", release, Files.createDirectory(directory.resolve("mixed")));
     succeeds("steward", release, Files.createDirectory(directory.resolve("steward")));
@@ -73,7 +80,7 @@ class UpgradeIT {
 
   @ParameterizedTest
   @MethodSource("earlierReleasesThatFineTune")
-  @Tag("release")
+  @Tag("packages")
   void soDoesAFineTuningJobWithEarlierReleases(Release release) throws Exception {
     anUnchangedFineTuningJobRunsAtAnOlderSiteAndKeepsItsSimulation(release);
   }

@@ -18,7 +18,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** The tutorials on the invented patients, run from their pages. */
 @Tag("slow")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
-@Tag("if-time")
 class TableTutorialsIT {
   @TempDir Path directory;
 

@@ -309,6 +309,7 @@ class TorchTrainerTest {
   }
 
   @Test
+  @Tag("release")
   void aProcessThatIsKilledCostsNoTaskAndProgressNeverFalls() {
     JobSpec job = job("model: {SMALL}", "local: {learning-rate: 0.01, batch-size: 1, steps: 300}");
     LocalUpdate undisturbed = train(torch(job), job);
@@ -344,6 +345,7 @@ class TorchTrainerTest {
   }
 
   @Test
+  @Tag("release")
   void bf16AndCompiledCodeStayNearTheReference() {
     for (JobSpec job :
         List.of(
@@ -368,6 +370,7 @@ class TorchTrainerTest {
   }
 
   @Test
+  @Tag("release")
   void float16InChunksStaysNearTheReferenceAndAnOverflowCostsNoStep() throws IOException {
     String python = System.getenv("TRIBUTARY_TEST_TRANSFORMERS");
     assumeTrue(

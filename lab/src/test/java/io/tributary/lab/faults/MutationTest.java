@@ -147,6 +147,7 @@ class MutationTest {
   }
 
   @Test
+  @Tag("release")
   void defectsOfMaskedSumsAreFound(@TempDir Path scratch) throws Exception {
     assertChangeBreaks(
         Promise.ONE_SET, scratch, "privacy/SiteMasks", ">= next.round", "> next.round");

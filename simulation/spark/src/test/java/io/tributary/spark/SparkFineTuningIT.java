@@ -46,6 +46,7 @@ class SparkFineTuningIT {
   }
 
   @Test
+  @Tag("release")
   void anExecutorGetsTheBaseAndGivesTheSameModel() throws Exception {
     Files.createDirectory(directory.resolve("sites"));
     for (String site : List.of("north", "south")) {
@@ -79,7 +80,7 @@ class SparkFineTuningIT {
   }
 
   @Test
-  @Tag("if-time")
+  @Tag("release")
   void anExecutorGetsTheImagesToo() throws Exception {
     for (String site : List.of("north", "south")) {
       Path from = Path.of("../../examples/pictures", site).toAbsolutePath();

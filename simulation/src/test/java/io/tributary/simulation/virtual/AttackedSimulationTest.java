@@ -93,6 +93,7 @@ class AttackedSimulationTest {
   }
 
   @Test
+  @Tag("release")
   void oneLyingSiteOfFiveRuinsTheMeanButNeitherTheMedianNorMultiKrum() throws IOException {
     assertThat(lossUnderAttackByCleanLoss(AggregationRules.UNBOUNDED)).isGreaterThan(1.2);
     assertThat(lossUnderAttackByCleanLoss(new AggregationRules(new CoordinateMedian())))

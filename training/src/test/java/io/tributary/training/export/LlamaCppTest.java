@@ -52,6 +52,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @Timeout(300)
 @Tag("slow")
+@Tag("release")
 class LlamaCppTest {
   private static final int BYTES = 64;
 

@@ -39,8 +39,8 @@ class TransformersOracleTest {
   }
 
   @Test
-  @Tag("if-time")
-  void realWeightsAnswerAndLearnAsInTransformers() throws Exception {
+  @Tag("release")
+  void otherRealWeightsAnswerAndLearnAsInTransformers() throws Exception {
     add(
         "lora",
         "",
@@ -48,7 +48,6 @@ class TransformersOracleTest {
         "distilbert/distilgpt2",
         "distilbert/distilbert-base-uncased-finetuned-sst-2-english",
         "cross-encoder/ms-marco-MiniLM-L6-v2");
-    add("lora", CLASSES, "sentence-transformers/all-MiniLM-L6-v2");
     backend = BackendKind.ND4J;
     add(
         "lora",
@@ -56,7 +55,6 @@ class TransformersOracleTest {
         "HuggingFaceTB/SmolLM2-135M-Instruct",
         "distilbert/distilgpt2",
         "cross-encoder/ms-marco-MiniLM-L6-v2");
-    add("lora", CLASSES, "sentence-transformers/all-MiniLM-L6-v2");
     assertAllHold();
   }
 
@@ -70,8 +68,9 @@ class TransformersOracleTest {
   }
 
   @Test
-  void randomCheckpointsAnswerAndLearnAsInTransformers() throws Exception {
+  void realMiniLmAndRandomCheckpointsAnswerAndLearnAsInTransformers() throws Exception {
     python("random_checkpoints.py", List.of(directory));
+    add("lora", CLASSES, "sentence-transformers/all-MiniLM-L6-v2");
     add("lora", "", "llama3", "llama3-v4", "qwen2", "qwen2-v4", "qwen3");
     add("lora", "", "qwen2-reward", "qwen3-tagger", "roberta-vocabulary", "xlm-r-tagger");
     add("lora", MASKED, "bert", "bert-untied", "distilbert");
@@ -81,6 +80,7 @@ class TransformersOracleTest {
     add("full", MASKED, "roberta");
     add("full", CLASSES, "bert", "distilbert");
     backend = BackendKind.ND4J;
+    add("lora", CLASSES, "sentence-transformers/all-MiniLM-L6-v2");
     add("lora", "", "llama3", "qwen2", "qwen3-tagger", "roberta-vocabulary");
     add("full", "", "qwen3");
     add("full", MASKED, "distilbert");

@@ -82,6 +82,7 @@ class RecurrentEngineTest {
   @ParameterizedTest
   @EnumSource(Cell.class)
   @Tag("slow")
+  @Tag("release")
   void gradientAgreesWithFiniteDifferencesOfTheOracle(Cell cell) {
     RecurrentConfig config = config(cell);
     float[] weights = weights(config, 3);

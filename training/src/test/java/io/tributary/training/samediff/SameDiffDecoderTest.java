@@ -61,6 +61,7 @@ class SameDiffDecoderTest {
   @ParameterizedTest(name = "{0}")
   @MethodSource("everyKind")
   @Tag("slow")
+  @Tag("release")
   void cachedLogitsAndGreedyTokensAreTheUncachedOnes(String name, TransformerConfig config) {
     agree(config, 3, 20);
   }

@@ -41,6 +41,7 @@ class TransformerGradientsTest {
 
   @ParameterizedTest
   @MethodSource("variants")
+  @Tag("release")
   void answersAndEveryTensorsGradientAgreeWithTheOracle(String variant) {
     TransformerConfig config = VARIANTS.get(variant);
     NaiveTransformer oracle = new NaiveTransformer(config);

@@ -335,7 +335,7 @@ class TorchEngineTest {
     "another_error_is_not_tried_again, gemma2",
     "the_trial_has_the_whole_context_and_turns_checkpointing_on_before_it_fails, gemma2"
   })
-  @Tag("if-time")
+  @Tag("release")
   void theProcessPassesItsMemoryCheck(String check, String type) throws IOException {
     assertOracleAgrees(check, directory.resolve(type));
   }
@@ -390,6 +390,7 @@ class TorchEngineTest {
   }
 
   @Test
+  @Tag("release")
   void aRecordsGradientHasTheSameBitsAfterOtherRecordsErrorsAndAKill() {
     TransformerConfig config = model("gemma2", "kind: lora", "text");
     float[] weights = TinyCheckpoints.shaken(config.layout(), 5);
