@@ -36,6 +36,16 @@ final class UnequalReviews {
 
   /** A job with the defaults, but for further keys of its model and of itself. */
   static JobSpec job(Path directory, String model, String keys) throws IOException {
+    writeEncoder(directory);
+    return JobFiles.read(
+        Files.writeString(
+            directory.resolve("job.yaml"),
+            "{name: job, rounds: 2, data: {classes: [x, y, z]}, model: {from: tiny, %s}, %s}"
+                .formatted(model, keys)),
+        LABELS::size);
+  }
+
+  static void writeEncoder(Path directory) throws IOException {
     Path tiny = directory.resolve("tiny");
     if (Files.notExists(tiny)) {
       TransformerConfig config =
@@ -49,12 +59,6 @@ final class UnequalReviews {
       ModelExport.plan("tiny", config, ModelExport.Format.SAFETENSORS, WeightType.F32, tiny)
           .write(InitialWeights.create(config.layout(), 1), tiny);
     }
-    return JobFiles.read(
-        Files.writeString(
-            directory.resolve("job.yaml"),
-            "{name: job, rounds: 2, data: {classes: [x, y, z]}, model: {from: tiny, %s}, %s}"
-                .formatted(model, keys)),
-        LABELS::size);
   }
 
   static SiteData data(Path directory, String site) {

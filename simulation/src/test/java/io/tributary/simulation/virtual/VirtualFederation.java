@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.read.ListAppender;
 import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBuf;
@@ -22,6 +23,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.SiteCertificates;
 import io.tributary.common.receipts.CertifiedVerifier;
 import io.tributary.common.receipts.Ed25519ReceiptSigner;
+import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.time.VirtualTime;
 import io.tributary.common.tls.SiteName;
@@ -42,11 +44,14 @@ import io.tributary.coordinator.ledger.SqliteLedger;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.Executor;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -59,6 +64,7 @@ import org.slf4j.LoggerFactory;
 /** Real cores with real homes and certificates, in virtual time. */
 abstract class VirtualFederation {
   static final List<String> SITES = List.of("a", "b", "c", "d", "e");
+  static final String COORDINATOR = "coordinator";
   private static final Map<String, TlsMaterial> MATERIALS = new HashMap<>();
   @TempDir static Path certificates;
   @TempDir Path directory;
@@ -73,6 +79,8 @@ abstract class VirtualFederation {
   final List<OpenRequest> requests = new ArrayList<>();
   private final ListAppender<ILoggingEvent> log = new ListAppender<>();
   BiPredicate<String, Envelope.Builder> passes = (site, message) -> true;
+  BiPredicate<String, CrashMoment> kills = (who, moment) -> false;
+  private final Queue<Runnable> restarts = new ArrayDeque<>();
   SitePolicy policy = SitePolicy.DEFAULT;
   List<String> capabilitiesOfE = Caller.CAPABILITIES;
   Clock clock = Clock.systemUTC();
@@ -97,7 +105,12 @@ abstract class VirtualFederation {
   void noDefectWasLogged() {
     ledger.close();
     ((Logger) LoggerFactory.getLogger("io.tributary")).detachAppender(log);
-    assertThat(log.list).noneMatch(line -> line.getThrowableProxy() != null);
+    assertThat(log.list)
+        .noneMatch(
+            line ->
+                line.getThrowableProxy() != null
+                    && !ThrowableProxyUtil.asString(line.getThrowableProxy())
+                        .contains(Killed.class.getName()));
   }
 
   String logged() {
@@ -113,11 +126,78 @@ abstract class VirtualFederation {
             TlsMaterial.loadSite(certificates.resolve("sites").resolve(name), Clock.systemUTC()));
   }
 
-  private final class AtOnce implements TaskExecutor, TaskControl {
+  private static final class Killed extends Error {
+    private static final long serialVersionUID = 1L;
+  }
+
+  /**
+   * The threads of one process. After a kill nothing runs on them, and the process starts again.
+   */
+  private final class Life implements Executor, Timer, CrashPoint {
+    private final String who;
+    private boolean killed;
+
+    Life(String who) {
+      this.who = who;
+    }
+
+    @Override
+    public void reached(CrashMoment moment) {
+      if (!killed && kills.test(who, moment)) {
+        killed = true;
+        restarts.add(this::startAgain);
+      }
+      if (killed) {
+        throw new Killed();
+      }
+    }
+
+    private void startAgain() {
+      if (who.equals(COORDINATOR)) {
+        core = null;
+        startCoordinator();
+      } else {
+        start(who);
+      }
+    }
+
+    private Runnable whileAlive(Runnable work) {
+      return () -> {
+        try {
+          if (!killed) {
+            work.run();
+          }
+        } catch (Killed expected) {
+          // The process is gone.
+        }
+      };
+    }
+
+    @Override
+    public void execute(Runnable work) {
+      time.execute(whileAlive(work));
+    }
+
+    @Override
+    public long nowMillis() {
+      return time.nowMillis();
+    }
+
+    @Override
+    public Runnable schedule(long atMillis, Runnable work) {
+      return time.schedule(atMillis, whileAlive(work));
+    }
+
+    Runnable after(long millis, Runnable work) {
+      return time.after(millis, whileAlive(work));
+    }
+  }
+
+  private record AtOnce(Life life) implements TaskExecutor, TaskControl {
     @Override
     public <R> Ticket submit(
         TaskId task, Work<R> work, ProgressListener progress, Consumer<Ending<R>> ended) {
-      return time.after(
+      return life.after(
               1,
               () -> {
                 try {
@@ -177,6 +257,7 @@ abstract class VirtualFederation {
       time.advance(0);
     }
     TlsMaterial receipts = TlsMaterial.loadReceipts(certificates, Clock.systemUTC());
+    Life life = new Life(COORDINATOR);
     core =
         new CoordinatorCore(
             directory,
@@ -185,12 +266,12 @@ abstract class VirtualFederation {
             Pace.DEFAULT,
             new CoordinatorCore.Options(2, 9, true, true, () -> Long.MAX_VALUE),
             new CoordinatorCore.Ports(
-                time,
-                time,
-                time,
+                life,
+                life,
+                life,
                 Clock.systemUTC(),
                 new Ed25519ReceiptSigner(receipts),
-                CrashPoint.NONE,
+                life,
                 new SecureRandom(),
                 masks ? Optional.of(new SiteCertificates(receipts.root())) : Optional.empty(),
                 Optional.empty(),
@@ -205,6 +286,7 @@ abstract class VirtualFederation {
     SiteName name = new SiteName(site);
     TlsMaterial material = material(site);
     Path home = directory.resolve(site);
+    Life life = new Life(site);
     clients.put(
         site,
         ClientCore.open(
@@ -221,8 +303,8 @@ abstract class VirtualFederation {
             trainer(site),
             home,
             new ClientPorts(
-                time,
-                time::after,
+                life,
+                life::after,
                 listener ->
                     core.admit(
                             new Caller(
@@ -237,10 +319,10 @@ abstract class VirtualFederation {
                                     name,
                                     tapped(site, listener, false),
                                     tapped(site, far, true))),
-                new AtOnce(),
+                new AtOnce(life),
                 clock,
                 new CertifiedVerifier(material.root()),
-                CrashPoint.NONE,
+                life,
                 Optional.of(ClientPorts.Masks.of(home.resolve("masks"), () -> material)))));
     clients.get(site).start();
     time.advance(0);
@@ -262,6 +344,10 @@ abstract class VirtualFederation {
   /** Until the newest job has ended or is paused. */
   String play() {
     time.advance(0);
+    while (time.runUntil(() -> !restarts.isEmpty() || row().state() != JobState.RUNNING)
+        && !restarts.isEmpty()) {
+      restarts.remove().run();
+    }
     assertThat(time.runUntil(() -> row().state() != JobState.RUNNING)).isTrue();
     time.advance(0);
     return row().state() + " " + row().reason();
