@@ -1,5 +1,7 @@
 package io.tributary.cli;
 
+import static io.tributary.coordinator.job.UploadStore.Content.VALUES;
+
 import com.google.protobuf.ByteString;
 import io.netty.buffer.Unpooled;
 import io.tributary.common.algorithm.AggregationRules;
@@ -167,7 +169,7 @@ final class TrainedHome implements AutoCloseable {
     }
     update.flip();
     Manifest manifest = Manifest.of(update, CHUNK_BYTES);
-    ChunkSet lacking = store.open(site, task, manifest).join();
+    ChunkSet lacking = store.open(site, task, manifest, VALUES).join();
     for (int i = lacking.next(0); i >= 0; i = lacking.next(i + 1)) {
       ByteBuffer chunk = update.slice((int) manifest.chunkOffset(i), manifest.chunkLength(i));
       store.chunk(site, task, i, Unpooled.wrappedBuffer(chunk)).join();

@@ -33,14 +33,18 @@ public record AgentEnding(Kind kind, String message) {
     }
   }
 
-  /** What a coordinator gives as the reason when its operator has ended the job. */
-  private static final String STOPPED = "stopped by its operator";
+  /** Whether the operator has ended the job. An older coordinator says so only in its reason. */
+  static boolean wasStopped(Farewell farewell) {
+    return farewell.hasStopped()
+        ? farewell.getStopped()
+        : farewell.getReason().startsWith("stopped by its operator");
+  }
 
   /** The ending of a site that stays until a run is over, after the coordinator's farewell. */
   static AgentEnding after(Farewell farewell) {
     String run = "run " + OneLine.of(farewell.getRunId());
     String reason = OneLine.of(farewell.getReason());
-    if (!farewell.getCompleted() && reason.equals(STOPPED)) {
+    if (!farewell.getCompleted() && wasStopped(farewell)) {
       return new AgentEnding(Kind.FAILED, run + " was stopped by the coordinator's operator");
     }
     return new AgentEnding(

@@ -8,8 +8,8 @@ import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.common.analysis.Verdict;
 import io.tributary.common.analysis.methods.Analyses;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.masks.SummedValues;
 import io.tributary.common.model.AnalysisRules;
+import io.tributary.common.program.AnalysisProgram;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -59,7 +59,7 @@ public record AnalysisExplanation(
         rules.columnNames(),
         job.rounds(),
         job.updateBytes(),
-        Analyses.of(SummedValues.plan(job)).releases().stream()
+        Analyses.of(AnalysisProgram.plan(job)).releases().stream()
             .filter(each -> each.numbers() > 0)
             .map(each -> new Sums(each.when(), each.what(), each.numbers()))
             .toList(),

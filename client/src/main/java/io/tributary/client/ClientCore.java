@@ -474,7 +474,7 @@ public final class ClientCore {
         farewell.getRunId(),
         farewell.getCompleted()
             ? ShownState.COMPLETED
-            : farewell.getReason().startsWith("stopped") ? ShownState.STOPPED : ShownState.FAILED,
+            : AgentEnding.wasStopped(farewell) ? ShownState.STOPPED : ShownState.FAILED,
         farewell.getReason(),
         farewell.getMayResume());
     if (!farewell.getMayResume()) {

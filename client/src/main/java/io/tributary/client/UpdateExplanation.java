@@ -33,6 +33,8 @@ import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.Statistics;
 import io.tributary.common.job.internal.JobStudy;
 import io.tributary.common.masks.Members;
+import io.tributary.common.program.Payload;
+import io.tributary.common.program.RoundProgram;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.Certificates;
 import io.tributary.common.tls.SiteName;
@@ -534,7 +536,10 @@ public record UpdateExplanation(
         PolicyChecks.modelDigest(offered),
         null,
         null,
-        Exchanges.areIn(job) ? HeadSumsReview.sentences(job) : null);
+        RoundProgram.of(job)
+            .release(Payload.HEAD_SUMS)
+            .map(sums -> HeadSumsReview.sentences(job, sums))
+            .orElse(null));
   }
 
   private static Message explain(Descriptor message) {

@@ -20,7 +20,7 @@ import io.tributary.common.analysis.result.Regression;
 import io.tributary.common.analysis.result.TableOne;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.masks.SummedValues;
+import io.tributary.common.program.AnalysisProgram;
 import io.tributary.common.tls.SiteName;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -109,7 +109,7 @@ class AnalysisRulesTest {
     JobSpec job = job(CURVE);
     long[] allAgree = LongStream.generate(() -> 3).limit(60).toArray();
     float[] state =
-        AnalysisState.first(SummedValues.plan(job), List.of("a", "b", "c"))
+        AnalysisState.first(AnalysisProgram.plan(job), List.of("a", "b", "c"))
             .after(allAgree)
             .weights();
     assertThatThrownBy(() -> site(job, "a", 10).answer(new SiteName("a"), 2, state))

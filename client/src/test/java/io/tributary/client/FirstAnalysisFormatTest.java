@@ -7,8 +7,8 @@ import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.analysis.result.SurvivalCurves;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.TaskJobs;
-import io.tributary.common.masks.SummedValues;
 import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.program.AnalysisProgram;
 import io.tributary.common.store.Sha256;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -64,7 +64,7 @@ class FirstAnalysisFormatTest {
       String grid, int shown, String digest, @TempDir Path directory) throws IOException {
     String analysis = "method: kaplan-meier, time: time, event: died, grid: " + grid;
     AnalysisState state =
-        SummedSites.run(SummedValues.forOlderSites(SummedSites.job(analysis)).orElseThrow());
+        SummedSites.run(AnalysisProgram.forOlderSites(SummedSites.job(analysis)).orElseThrow());
     ModelDirectory.write(directory.resolve("state"), state.weights());
     assertThat(Sha256.hex(Files.readAllBytes(directory.resolve("state")))).isEqualTo(digest);
 
@@ -115,7 +115,7 @@ class FirstAnalysisFormatTest {
     JobSpec old = stored(CURVE + 4);
     JobSpec file = SummedSites.job(CURVE + 4);
     assertThat(TaskJobs.continuing(old.toJson(), file)).isEqualTo(old).isNotEqualTo(file);
-    assertThat(SummedValues.inNewestFormat(old)).isEqualTo(file);
+    assertThat(AnalysisProgram.inNewestFormat(old)).isEqualTo(file);
   }
 
   @Test

@@ -14,7 +14,8 @@ import io.tributary.common.analysis.result.Findings;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.masks.SummedValues;
+import io.tributary.common.program.AnalysisProgram;
+import io.tributary.common.program.RoundProgram;
 import io.tributary.common.tls.SiteName;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -56,9 +57,15 @@ final class SummedSites {
 
   static AnalysisState run(JobSpec stated) throws IOException {
     JobSpec job = JobSpec.fromJson(stated.toJson());
-    AnalysisState state = AnalysisState.first(SummedValues.plan(job), NAMES);
+    AnalysisState state = AnalysisState.first(AnalysisProgram.plan(job), NAMES);
     for (int round = 1; !state.header().ended(); round++) {
-      long[] sums = new long[SummedValues.of(job, Stage.training(round)).count()];
+      long[] sums =
+          new long
+              [RoundProgram.of(job)
+                  .step(round, Stage.training(round))
+                  .summed()
+                  .orElseThrow()
+                  .count()];
       for (String name : NAMES) {
         SiteAnalysis<?> site = site(job, name, 1); // anew, as after a kill
         site.requireRules();

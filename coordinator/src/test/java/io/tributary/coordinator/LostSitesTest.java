@@ -30,6 +30,7 @@ import io.tributary.common.wire.WireConnection;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.WireListener;
 import io.tributary.common.wire.v1.Envelope;
+import io.tributary.common.wire.v1.Obstacle;
 import io.tributary.common.wire.v1.Verdict;
 import io.tributary.coordinator.internal.scheduling.Membership;
 import io.tributary.coordinator.job.JobSummary;
@@ -135,7 +136,10 @@ class LostSitesTest {
         }
         listener.control(
             connection,
-            ClientMessages.checked(message.getCheckRequest().getId(), new SiteCheck(null, why)));
+            ClientMessages.checked(
+                message.getCheckRequest().getId(),
+                new SiteCheck(null, why),
+                Obstacle.OBSTACLE_UNSPECIFIED));
       } else if (message.hasTaskOffer()) {
         TaskId task = TaskId.fromProto(message.getTaskOffer().getKey());
         offers.add(task);

@@ -15,7 +15,6 @@ import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.views.JobResults;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.JobSummary;
-import io.tributary.coordinator.ledger.JobRow;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -130,7 +129,7 @@ public final class NextSteps {
     ShownState state = JobViews.state(job);
     List<String> lines = new ArrayList<>();
     if (state == ShownState.PAUSED
-        || (job.reason() != null && job.reason().startsWith(JobRow.STRANDED))) {
+        || (state == ShownState.FAILED && Boolean.TRUE.equals(job.waitsForSites()))) {
       lines.add("job resume " + name + " --wait" + to);
     } else if (state == ShownState.FAILED || state == ShownState.STOPPED) {
       lines.add("job clone " + name + " --name " + name + "-2 --wait" + to);

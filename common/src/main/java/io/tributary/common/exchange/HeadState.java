@@ -5,6 +5,7 @@ import io.tributary.common.head.HeadSolver;
 import io.tributary.common.head.HeadSums;
 import io.tributary.common.head.StoredFields;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.KebabCase;
 import io.tributary.common.store.FloatFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -13,6 +14,7 @@ import java.math.MathContext;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Where a job with a solved head stands. It takes the place of a server optimizer's state, so it is
@@ -36,9 +38,11 @@ public final class HeadState {
   public record Solve(HeadSolver.Phase outcome, int exchanges, double ridge) {
     private static final String CONVERGED = "the head was solved in ";
 
-    /** Whether the reason in a round's record tells of a new head. */
-    public static boolean gaveHead(String reason) {
-      return reason.contains(CONVERGED);
+    /** Whether a round's record tells of a new head. Release f0be87fc recorded only the reason. */
+    public static boolean gaveHead(@Nullable String outcome, String reason) {
+      return outcome == null
+          ? reason.contains(CONVERGED)
+          : outcome.equals(KebabCase.of(HeadSolver.Phase.SOLVED));
     }
 
     public boolean isAmiss() {
@@ -83,11 +87,9 @@ public final class HeadState {
     solver.store(fields);
   }
 
-  /** Returns the length of any job's state file, in floats. */
+  /** Returns the length of a job's state file, in floats. */
   public static long values(JobSpec job) {
-    if (!Exchanges.areIn(job)) {
-      return job.serverStateValues();
-    }
+
     AtomicLong count = new AtomicLong();
     try {
       new HeadState(job).store(values -> count.addAndGet(values.length));

@@ -33,11 +33,6 @@ public record Stage(Kind kind, int round, int exchange) {
     return kind == Kind.CENSUS;
   }
 
-  /** Returns how many of the job's rounds are complete before it. */
-  public int roundsDone() {
-    return Math.max(0, round - 1);
-  }
-
   /** Reads an offer's stage. */
   public static Stage of(TaskOffer offer) {
     if (!offer.hasStage()) {

@@ -10,6 +10,7 @@ import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.EvaluationReport;
 import io.tributary.common.wire.v1.LogRequest;
 import io.tributary.common.wire.v1.ModelRequest;
+import io.tributary.common.wire.v1.Obstacle;
 import io.tributary.common.wire.v1.OpenAnswer;
 import io.tributary.common.wire.v1.Refusal;
 import io.tributary.common.wire.v1.RefusalCode;
@@ -168,7 +169,7 @@ public final class ClientMessages {
   }
 
   /** Says whether the site could take part in a job. */
-  public static Envelope checked(long id, SiteCheck check) {
+  public static Envelope checked(long id, SiteCheck check, Obstacle obstacle) {
     CheckAnswer.Builder answer =
         CheckAnswer.newBuilder()
             .setId(id)
@@ -176,7 +177,9 @@ public final class ClientMessages {
             .putAllUnknownValues(check.unknownValues())
             .addAllOtherUnits(check.otherUnits());
     Optional.ofNullable(check.usableRows()).ifPresent(answer::setUsableRows);
-    Optional.ofNullable(check.refusal()).map(OneLine::of).ifPresent(answer::setReason);
+    Optional.ofNullable(check.refusal())
+        .map(OneLine::of)
+        .ifPresent(why -> answer.setReason(why).setObstacle(obstacle));
     return Envelope.newBuilder().setCheckAnswer(answer).build();
   }
 

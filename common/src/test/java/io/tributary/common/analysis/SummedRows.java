@@ -6,7 +6,7 @@ import io.tributary.common.analysis.methods.Analyses;
 import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.analysis.result.Findings;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.masks.SummedValues;
+import io.tributary.common.program.AnalysisProgram;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -18,7 +18,7 @@ public final class SummedRows {
 
   /** The plan of a masked job with these keys under analysis. */
   public static AnalysisPlan plan(String keys, int sites) {
-    return SummedValues.plan(
+    return AnalysisProgram.plan(
         JobSpec.fromYaml(
             "{name: j, round: {cohort: %d}, privacy: {masked: %s}, analysis: {%s}}"
                 .formatted(sites, sites > 2, keys)));

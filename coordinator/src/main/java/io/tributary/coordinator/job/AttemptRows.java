@@ -36,10 +36,21 @@ final class AttemptRows {
                 new TaskRow(
                     site,
                     task.attempt(),
-                    task.state().isWorking() ? TaskRow.WORKING : task.state().label(),
+                    stored(task.state()),
                     task.state().reason(),
                     task.rejoins())));
     return rows;
+  }
+
+  private static String stored(SiteState state) {
+    if (state instanceof SiteState.Refused refused) {
+      return switch (refused.cause()) {
+        case FAILED_CHECK -> REFUSED;
+        case DECLINED -> TaskRow.DECLINED;
+        case EJECTED -> TaskRow.EJECTED;
+      };
+    }
+    return state.isWorking() ? TaskRow.WORKING : state.label();
   }
 
   /** The sites that were still at work when an attempt closed. */
@@ -56,7 +67,7 @@ final class AttemptRows {
     Map<SiteName, SiteTask> excluded = new HashMap<>();
     for (TaskRow row : attempt.tasks()) {
       if (isExcluded(attempt, row)) {
-        excluded.put(row.site(), task(row, new SiteState.Refused(row.reason())));
+        excluded.put(row.site(), task(row, endState(row, Optional.empty())));
       } else {
         tasks.put(row.site(), recovered(attempt, row, uploads));
       }
@@ -123,7 +134,10 @@ final class AttemptRows {
                           ? new SiteState.Folded(receipt(found))
                           : new SiteState.Durable(receipt(found)))
               .orElseGet(() -> new SiteState.Dropped("its durable update was taken out"));
-      case REFUSED -> new SiteState.Refused(row.reason());
+      case REFUSED -> SiteState.Refused.ofOlderRow(row.reason());
+      case TaskRow.DECLINED ->
+          new SiteState.Refused(SiteState.Refused.Cause.DECLINED, row.reason());
+      case TaskRow.EJECTED -> new SiteState.Refused(SiteState.Refused.Cause.EJECTED, row.reason());
       case LATE -> new SiteState.Late(row.reason());
       case DROPPED -> new SiteState.Dropped(row.reason());
       default -> new SiteState.Dropped("its attempt ended without it");
@@ -132,7 +146,8 @@ final class AttemptRows {
 
   /** One that refused in an earlier attempt is remembered, but has no part in this one. */
   private static boolean isExcluded(AttemptRow attempt, TaskRow row) {
-    return row.state().equals(REFUSED) && row.attempt() < attempt.attempt();
+    return endState(row, Optional.empty()) instanceof SiteState.Refused
+        && row.attempt() < attempt.attempt();
   }
 
   private static SiteTask task(TaskRow row, SiteState state) {

@@ -5,6 +5,7 @@ import io.tributary.common.exchange.HeadState;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.ShownState;
+import io.tributary.common.program.RoundProgram;
 import io.tributary.coordinator.round.HeldOutLoss;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -89,9 +90,9 @@ public final class BestRound {
   private boolean addSitesOfSolve(RoundRecord record) {
     if (!Exchanges.areIn(job)
         || job.masksUpdates()
-        || inHead.size() >= Exchanges.mostSites(job)
+        || inHead.size() >= RoundProgram.of(job).maxSites()
         || record.outcome().equals("initial")
-        || !HeadState.Solve.gaveHead(record.reason())) {
+        || !HeadState.Solve.gaveHead(record.headSolve(), record.reason())) {
       return false;
     }
     // The last round's record lists who trained, so those who evaluated stand for its solve.

@@ -5,6 +5,7 @@ import io.tributary.common.algorithm.UnweightedMean;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.program.RoundProgram;
 import io.tributary.coordinator.round.Attendance;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -97,7 +98,7 @@ public final class DataCoverage {
   }
 
   private String encoded() {
-    int most = Exchanges.mostSites(job);
+    int most = RoundProgram.of(job).maxSites();
     return sizes.size() > most ? "the records of up to " + sites(most) : "all records";
   }
 

@@ -1,6 +1,7 @@
 package io.tributary.coordinator.job;
 
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.program.RoundProgram;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.round.Attendance;
 import io.tributary.coordinator.round.RoundEffect;
@@ -26,17 +27,19 @@ final class FrozenSites {
   private static final int SHOWN_REASONS = 3;
 
   private final JobSpec job;
+  private final boolean applies;
   private List<String> sites = List.of();
   private int gatherings;
   private final SortedMap<String, String> refusals = new TreeMap<>(); // of round 0, with reasons
 
   FrozenSites(JobSpec job) {
     this.job = job;
+    this.applies = RoundProgram.of(job).evaluation() == RoundProgram.Evaluation.ROLL_CALL;
   }
 
   /** Takes the job's next record. */
   void add(RoundRecord record) {
-    if (job.analysis() != null && record.round() == 0) {
+    if (applies && record.round() == 0) {
       sites = agreeing(record.heldOut());
     }
   }
@@ -82,7 +85,7 @@ final class FrozenSites {
   }
 
   boolean admits(SiteName site) {
-    return job.analysis() == null || sites.contains(site.value());
+    return !applies || sites.contains(site.value());
   }
 
   /** What stands for an evaluation in the records of an analysis, which has no loss. */
@@ -158,7 +161,7 @@ final class FrozenSites {
    * of so many.
    */
   Optional<String> pauseAfter(int round, int failures, RoundEffect.RecordAttempt attempt) {
-    if (job.analysis() == null
+    if (!applies
         || (failures < job.round().maxAttempts()
             && attempt.tasks().values().stream()
                 .noneMatch(task -> task.state() instanceof SiteState.Refused))) {

@@ -1,9 +1,9 @@
 package io.tributary.coordinator.job;
 
-import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.RoundRules;
-import io.tributary.common.masks.SummedValues;
+import io.tributary.common.program.RoundProgram;
+import io.tributary.common.program.RoundStep;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.time.Timeout;
 import io.tributary.common.wire.WireLimits;
@@ -81,13 +81,20 @@ record JobContext(
     return timer.nowMillis();
   }
 
+  RoundProgram program() {
+    return RoundProgram.of(spec());
+  }
+
   /** Length of what a site uploads. */
-  long uploadBytes(Stage stage) {
-    if (takesTickets && !stage.isExchange()) {
-      return RemoteSum.TICKET_BYTES;
-    }
-    boolean sums = stage.isExchange() || spec().analysis() != null;
-    return (sums ? SummedValues.of(spec(), stage).bytes() : spec().updateBytes())
-        + masks.map(known -> known.members().trailerBytes()).orElse(0);
+  long uploadBytes(RoundStep step) {
+    return takesTickets && step.payload().isUpdate()
+        ? RemoteSum.TICKET_BYTES
+        : step.bytes() + masks.map(known -> known.members().trailerBytes()).orElse(0);
+  }
+
+  UploadStore.Content content(RoundStep step) {
+    return takesTickets || step.summed().isPresent()
+        ? UploadStore.Content.OPAQUE
+        : UploadStore.Content.VALUES;
   }
 }

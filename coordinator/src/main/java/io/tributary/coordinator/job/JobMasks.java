@@ -4,13 +4,12 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.tributary.common.algorithm.AggregationRefusedException;
 import io.tributary.common.algorithm.FoldInput;
-import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.MaskedRound;
 import io.tributary.common.masks.MaskedSum;
 import io.tributary.common.masks.Members;
 import io.tributary.common.masks.SiteVerifier;
-import io.tributary.common.masks.SummedValues;
+import io.tributary.common.program.RoundStep;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.receipts.Pseudonyms;
 import io.tributary.common.receipts.StatementException;
@@ -267,12 +266,13 @@ public final class JobMasks {
 
   /** The sum of a round that was opened. */
   public static MaskedSum sum(
-      Ledger ledger, JobRow job, int round, Stage stage, Digest base, List<FoldInput> uploads) {
+      Ledger ledger, JobRow job, RoundStep step, Digest base, List<FoldInput> uploads) {
+    int round = step.sequence();
     MaskedRound masks =
         members(ledger, job)
             .map(all -> new MaskedRound(job.runId(), round, base, job.jobDigest(), all))
             .orElse(null);
-    MaskedSum sum = SummedValues.of(job.spec(), stage).sum(masks, uploads);
+    MaskedSum sum = step.summed().orElseThrow().sum(masks, uploads);
     return masks == null
         ? sum
         : sum.with(

@@ -1,55 +1,38 @@
 package io.tributary.coordinator.job;
 
-import io.tributary.common.algorithm.Algorithm;
-import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.Stage;
-import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.job.internal.ShownState;
+import io.tributary.common.program.RoundProgram;
+import io.tributary.common.program.RoundStep;
 import io.tributary.common.receipts.StatementException;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.CrashPoint;
-import io.tributary.common.time.Durations;
-import io.tributary.common.time.Timeout;
 import io.tributary.common.tls.SiteName;
-import io.tributary.common.wire.ProtocolException;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.v1.Envelope;
-import io.tributary.common.wire.v1.LogRequest;
 import io.tributary.common.wire.v1.OpenAnswer;
-import io.tributary.common.wire.v1.TaskKey;
 import io.tributary.coordinator.ledger.AttemptRow;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.ModelRow;
 import io.tributary.coordinator.ledger.UploadRow;
-import io.tributary.coordinator.round.Attendance;
-import io.tributary.coordinator.round.EvaluationMachine;
 import io.tributary.coordinator.round.EvaluationPlan;
 import io.tributary.coordinator.round.EvaluationState;
-import io.tributary.coordinator.round.Overtime;
 import io.tributary.coordinator.round.Recovered;
 import io.tributary.coordinator.round.RoundEffect;
 import io.tributary.coordinator.round.RoundPlan;
 import io.tributary.coordinator.round.RoundState;
 import io.tributary.coordinator.round.SiteState;
-import io.tributary.coordinator.round.SiteTask;
-import io.tributary.coordinator.round.SiteTask.Patience;
 import io.tributary.coordinator.round.SiteTasks;
 import java.time.Clock;
-import java.util.ArrayDeque;
-import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
-import java.util.Queue;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -58,7 +41,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -79,40 +61,37 @@ import org.slf4j.event.Level;
 public final class JobRunner {
   private static final Logger LOG = LoggerFactory.getLogger(JobRunner.class);
 
-  /** A site that waits for an answer sends no more than these; of others the rest is ignored. */
-  static final int MAX_HELD = 4;
-
   /**
    * The job is to end before its last round.
    *
-   * @param isPause whether it goes on later
+   * @param state that it is to have in the ledger
    * @param reason for people
    */
-  private record Halt(boolean isPause, String reason) {}
+  private record Halt(JobState state, String reason) {
+    boolean isPause() {
+      return state.isPaused();
+    }
+  }
 
   private final JobContext context;
+
   private final LedgerAnswers answers;
   private final TaskMessages messages;
+  private final JobInbox inbox;
+  final RoundPlans plans;
+  private final RoundZero roundZero;
   private final RoundHistory history;
   private final BoundedSites bounded;
   private final JobReporter reporter;
   private final SortedSet<SiteName> connected = new TreeSet<>();
   private final CompletableFuture<JobSummary> done = new CompletableFuture<>();
-  private final long startedMillis;
   private Optional<Phase> open = Optional.empty();
   private Optional<Halt> halt = Optional.empty();
   private Runnable cancelGathering; // while named members are waited for; else null
 
   private final SortedMap<SiteName, String> absent = new TreeMap<>(); // by their own word, and why
-  private int mostAbsent;
-  private int initialQuorum; // of the first evaluation
-  private final Map<SiteName, String> declines = new HashMap<>();
-  private boolean forgetsRefusals;
-  private boolean takesAllSites;
-  private boolean holdsStart;
 
   private TestData test; // null but in a simulation
-  private SiteChooser chooser = base -> Optional.empty();
 
   // ---- what people are told ----
   private ShownState state = ShownState.STARTING;
@@ -123,15 +102,6 @@ public final class JobRunner {
 
   /** The entry of the head, sent to every site and read once for all: it never changes. */
   private Optional<Envelope> newestEntry = Optional.empty();
-
-  /** Whether what sites ask can be answered: it is known which tasks are open, if any. */
-  private boolean isAnswering;
-
-  /**
-   * What sites say while the ledger and spools are still being read: answered then, a site with an
-   * update in its outbox would hear that its round is over.
-   */
-  private final Map<SiteName, Queue<Envelope>> held = new HashMap<>();
 
   /**
    * Puts a job together; nothing happens before {@link #start}.
@@ -179,9 +149,11 @@ public final class JobRunner {
     this.messages = new TaskMessages(context, answers);
     this.history = new RoundHistory(context);
     this.bounded = new BoundedSites(ledger, job);
-    this.startedMillis = context.now();
-    this.reporter = new JobReporter(context, history, bounded, startedMillis);
-    this.initialQuorum = job.spec().round().quorum();
+
+    this.reporter = new JobReporter(context, history, bounded, context.now());
+    this.inbox = new JobInbox(context, answers, messages, () -> open);
+    this.plans = new RoundPlans(context, history);
+    this.roundZero = new RoundZero(context, history, connected, absent, this::isHalted);
   }
 
   /**
@@ -199,12 +171,12 @@ public final class JobRunner {
 
   /** Names who selects each round's sites; before {@link #start}. */
   public void chooseBy(SiteChooser other) {
-    chooser = other;
+    plans.chooser = other;
   }
 
   /** Lets the cohort grow with sites that are enrolled later; before {@link #start}. */
   public void takeAllSites() {
-    takesAllSites = true;
+    plans.takesAllSites = true;
   }
 
   /** Starts the job, or goes on with it where the ledger says that it stands. */
@@ -212,7 +184,7 @@ public final class JobRunner {
     history.restore();
     JobRow row = context.ledger().job(context.runId()).orElse(context.job());
     if (row.state().isEnded()) {
-      isAnswering = true;
+      inbox.isAnswering = true;
       leave(row.state().shown(), row.reason());
       return;
     }
@@ -229,14 +201,14 @@ public final class JobRunner {
   /** A site connected. */
   public void siteConnected(SiteName site) {
     connected.add(site);
-    held.remove(site);
+    inbox.forget(site);
     messages.connected(site);
     open.ifPresent(phase -> phase.connected(site));
     messages.deliverMissed(site);
     if (!done.isDone()) {
-      head.ifPresent(model -> sendNewestEntry(site));
+      sendNewestEntry(site);
     }
-    if (cancelGathering != null && missingMembers().isEmpty() && !isHalted()) {
+    if (cancelGathering != null && roundZero.missingMembers().isEmpty() && !isHalted()) {
       cancelGathering.run();
       cancelGathering = null;
       evaluateInitial(head.orElseThrow());
@@ -254,24 +226,24 @@ public final class JobRunner {
 
   /** Lets the first evaluation begin without so many sites of the cohort, if the quorum allows. */
   public void startWithout(int sites) {
-    if (sites > mostAbsent) {
-      mostAbsent = sites;
+    if (sites > roundZero.maxAbsent) {
+      roundZero.maxAbsent = sites;
       gatherAnew();
     }
   }
 
   /** Keeps the first evaluation from beginning however many sites are there, or lets it begin. */
   public void holdStart(boolean holds) {
-    if (holds != holdsStart) {
-      holdsStart = holds;
+    if (holds != roundZero.isHeld) {
+      roundZero.isHeld = holds;
       gatherAnew();
     }
   }
 
   /** Lets a job that only evaluates do with fewer sites than its quorum. */
   public void settleFor(int sites) {
-    initialQuorum = sites;
-    mostAbsent = context.spec().round().cohort();
+    roundZero.quorum = sites;
+    roundZero.maxAbsent = context.spec().round().cohort();
     gatherAnew();
   }
 
@@ -299,7 +271,7 @@ public final class JobRunner {
   public boolean awaitsSites(int connectedSites) {
     return !isHalted()
         && (cancelGathering != null
-            || (state == ShownState.STARTING && connectedSites < initialQuorum)
+            || (state == ShownState.STARTING && connectedSites < roundZero.quorum)
             || open.flatMap(Phase::waiting).isPresent()
             || open.map(Phase::state).orElse(null) instanceof EvaluationState.Gathering);
   }
@@ -321,7 +293,7 @@ public final class JobRunner {
             ? Set.copyOf(JobMasks.named(context.spec()))
             : Set.of();
     return new SiteNeed(
-        initialQuorum, site -> true, history.frozen().refusing(), members, members.size());
+        roundZero.quorum, site -> true, history.frozen().refusing(), members, members.size());
   }
 
   /** Whether nothing but another site can move the job: no task is open, and no attempt is due. */
@@ -337,7 +309,7 @@ public final class JobRunner {
 
   /** A site has declined the whole job; its open task ends at once. */
   public void declined(SiteName site, String why) {
-    declines.put(site, why);
+    roundZero.declines.put(site, why);
     connected.remove(site); // or a phase that begins within this step would draw it
     open.ifPresent(phase -> phase.declined(site, why));
   }
@@ -365,7 +337,7 @@ public final class JobRunner {
 
   /** Makes the open round forget who has refused in it; before {@link #start}. */
   public void forgetRefusals() {
-    forgetsRefusals = true;
+    plans.forgetsRefusals = true;
   }
 
   /** Says which slow sites the job waits for after a default deadline, and for how long. */
@@ -377,13 +349,7 @@ public final class JobRunner {
   public Optional<String> absence() {
     return absent.isEmpty() || isHalted() || state == ShownState.STARTING
         ? Optional.empty()
-        : Optional.of(OneLine.of("goes on without " + absentSites()));
-  }
-
-  private String absentSites() {
-    SortedMap<String, String> reasons = new TreeMap<>();
-    absent.forEach((site, why) -> reasons.put(site.value(), why));
-    return Attendance.listed(reasons);
+        : Optional.of(OneLine.of("goes on without " + roundZero.absentSites()));
   }
 
   /** A site connected, whichever job it works for: openings are no tasks. */
@@ -405,18 +371,10 @@ public final class JobRunner {
     return open.filter(RoundDriver.class::isInstance).map(RoundDriver.class::cast);
   }
 
-  private List<SiteName> missingMembers() {
-    return context.masks().isEmpty()
-        ? List.of()
-        : JobMasks.named(context.spec()).stream()
-            .filter(site -> !connected.contains(site))
-            .toList();
-  }
-
   /** A site's connection is gone, and with it what it said and was not answered. */
   public void siteDisconnected(SiteName site) {
     connected.remove(site);
-    held.remove(site);
+    inbox.forget(site);
     open.ifPresent(phase -> phase.disconnected(site));
   }
 
@@ -427,66 +385,7 @@ public final class JobRunner {
 
   /** A site sent a message. */
   public void received(SiteName site, Envelope message) {
-    if (!isAnswering) {
-      Queue<Envelope> queue = held.computeIfAbsent(site, key -> new ArrayDeque<>());
-      if (!message.hasTaskProgress() && queue.size() < MAX_HELD) {
-        queue.add(message);
-      }
-      return;
-    }
-    try {
-      if (message.hasLogRequest()) {
-        sendEntries(site, message.getLogRequest());
-        return;
-      }
-      TaskId task = taskOf(message);
-      Phase phase = open.filter(candidate -> candidate.owns(task)).orElse(null);
-      if (phase != null) {
-        phase.received(site, task, message);
-      } else if (message.hasTaskProgress()) {
-        messages.answerOnce(site, task);
-      } else {
-        messages.answerAgain(site, task);
-      }
-    } catch (ProtocolException e) {
-      LOG.warn("site={} broke the protocol: {}", site, e.getMessage());
-      context.gateway().refuse(site, e.code(), e.getMessage());
-    }
-  }
-
-  private void sendEntries(SiteName site, LogRequest request) {
-    if (request.getRunId().equals(context.runId()) && request.getFromSequence() >= 0) {
-      answers
-          .entries(context.runId(), request.getFromSequence(), LedgerAnswers.MAX_ENTRIES)
-          .ifPresent(entries -> context.gateway().send(site, entries));
-    }
-  }
-
-  private void sendNewestEntry(SiteName site) {
-    if (newestEntry.isEmpty()) {
-      newestEntry = answers.entries(context.runId(), head.orElseThrow().round(), 1);
-    }
-    newestEntry.ifPresent(entry -> context.gateway().send(site, entry));
-  }
-
-  /**
-   * The task that a site's message is about.
-   *
-   * @throws ProtocolException when it is no message that sites send about tasks
-   */
-  public static TaskId taskOf(Envelope message) {
-    TaskKey key =
-        switch (message.getMessageCase()) {
-          case TASK_ANSWER -> message.getTaskAnswer().getKey();
-          case TASK_PROGRESS -> message.getTaskProgress().getKey();
-          case UPLOAD_OFFER -> message.getUploadOffer().getKey();
-          case UPLOAD_COMMIT -> message.getUploadCommit().getKey();
-          case EVALUATION_REPORT -> message.getEvaluationReport().getKey();
-          default ->
-              throw new ProtocolException(
-                  "a coordinator takes no " + message.getMessageCase() + " from a site");
-        };
-    return TaskId.fromProto(key);
+    inbox.received(site, message);
   }
 
   /** Chunks of an update have arrived. */
@@ -501,7 +400,7 @@ public final class JobRunner {
     if (halt.filter(wanted -> !wanted.isPause()).isPresent() || done.isDone()) {
       return;
     }
-    halt = Optional.of(new Halt(false, why));
+    halt = Optional.of(new Halt(JobState.STOPPED, why));
     open.ifPresentOrElse(phase -> phase.stop(why), this::haltWhenIdle);
   }
 
@@ -510,11 +409,20 @@ public final class JobRunner {
    * ledger, and another runner may go on with them as soon as {@link #done} has completed.
    */
   public void pause(String why) {
+    setAside(new Halt(JobState.PAUSED, why));
+  }
+
+  /** Returns the ledger's state for a job that was put aside. */
+  public JobState pausedAs() {
+    return halt.orElseThrow().state();
+  }
+
+  private void setAside(Halt wanted) {
     if (halt.isPresent() || done.isDone()) {
       return;
     }
-    halt = Optional.of(new Halt(true, why));
-    if (open.map(phase -> phase.pause(why)).orElse(true)) {
+    halt = Optional.of(wanted);
+    if (open.map(phase -> phase.pause(wanted.reason())).orElse(true)) {
       haltWhenIdle();
     }
   }
@@ -523,7 +431,7 @@ public final class JobRunner {
   public void suspend(String why) {
     if (!done.isDone()) {
       open.ifPresent(Phase::suspend);
-      isAnswering = false; // "not open" would make sites drop what the next start still takes
+      inbox.isAnswering = false; // "not open" would make sites drop what the next start still takes
       leave(ShownState.SUSPENDED, why);
     }
   }
@@ -541,7 +449,7 @@ public final class JobRunner {
     }
     try {
       open.ifPresent(Phase::abandon);
-      isAnswering = false;
+      inbox.isAnswering = false;
       leave(ShownState.SUSPENDED, why);
     } catch (RuntimeException | Error e) {
       LOG.error("job={} could not end in order", context.runId(), e);
@@ -579,8 +487,12 @@ public final class JobRunner {
   /** A new head: every connected site gets its entry. */
   private void published(ModelReference model) {
     head = Optional.of(model);
-    newestEntry = Optional.empty();
+    newestEntry = answers.entries(context.runId(), model.round(), 1);
     connected.forEach(this::sendNewestEntry);
+  }
+
+  private void sendNewestEntry(SiteName site) {
+    newestEntry.ifPresent(entry -> context.gateway().send(site, entry));
   }
 
   private void reopened(ModelReference model) {
@@ -644,35 +556,15 @@ public final class JobRunner {
     train(
         base,
         Optional.of(
-            context.spec().analysis() == null && !forgetsRefusals
-                ? known
-                : known.withoutRefusals()));
+            base.next().sites() instanceof RoundStep.RollCall || plans.forgetsRefusals
+                ? known.withoutRefusals()
+                : known));
   }
 
   private void evaluateInitial(ModelReference initial) {
-    RoundRules rules = context.spec().round();
-    if (!missingMembers().isEmpty()) {
-      context.gateway().needChanged();
-      isAnswering = true;
-      LOG.info(
-          "job={} waits up to {} for its members {}",
-          context.runId(),
-          Durations.ofMillis(rules.startWaitMillis()),
-          missingMembers());
-      cancelGathering =
-          context
-              .timer()
-              .schedule(
-                  startedMillis + rules.startWaitMillis(),
-                  () -> {
-                    if (!isHalted()) {
-                      end(
-                          JobState.FAILED,
-                          "the members %s did not connect within %s with a client that can mask: start them, or change privacy.members"
-                              .formatted(
-                                  missingMembers(), Durations.ofMillis(rules.startWaitMillis())));
-                    }
-                  });
+    if (!roundZero.missingMembers().isEmpty()) {
+      inbox.isAnswering = true;
+      cancelGathering = roundZero.awaitMembers(why -> end(JobState.FAILED, why));
       return;
     }
     history.start();
@@ -681,129 +573,20 @@ public final class JobRunner {
       nextRound();
       return;
     }
-    evaluate( // the job's sites are still coming, and all are waited for
-        evaluationPlan(
-            holdsStart
-                ? RoundRules.MAX_COHORT
-                : Math.max(initialQuorum, rules.cohort() - mostAbsent),
-            rules.startWaitMillis(),
-            Optional.empty()),
+    evaluate(
+        plans.evaluation(
+            0, roundZero.wantedSites(), context.spec().round().startWaitMillis(), Optional.empty()),
         initial,
         finished -> {
-          if (hasLostNeededSite(finished)) {
-            evaluateInitial(initial);
-            return;
-          }
-          if (context.spec().analysis() != null) {
-            freezeSites(initial, history.heldOut(finished));
-            return;
-          }
-          if (lacksLateSite(finished)) {
-            pause(
-                SlowSites.outOfTime(
-                    context, "round 0", Timeout.EVALUATION_DEADLINE, finished.tasks()));
-            return;
-          }
-          history.initial(initial.digest(), history.heldOut(withDeclines(finished)));
-          if (halt.isEmpty()
-              && finished.tasks().size() < initialQuorum
-              && connected.size() < initialQuorum) {
-            end(
-                JobState.FAILED,
-                "only %s of at least %s sites connected within %s%s"
-                    .formatted(
-                        connected.size(),
-                        rules.quorum(),
-                        Durations.ofMillis(rules.startWaitMillis()),
-                        absent.isEmpty() ? "" : OneLine.of(", not counting " + absentSites())));
-          } else {
-            nextRound();
+          RoundZero.Outcome outcome = roundZero.conclude(initial, finished);
+          switch (outcome.next()) {
+            case GO_ON -> nextRound();
+            case REPEAT -> evaluateInitial(initial);
+            case PAUSE -> pause(outcome.reason());
+            case STRAND -> setAside(new Halt(JobState.STRANDED, outcome.reason()));
+            case FAIL -> end(JobState.FAILED, outcome.reason());
           }
         });
-  }
-
-  /** Whether round 0 has closed on a site without which the job has no result, or no committee. */
-  private boolean lacksLateSite(EvaluationState.Finished evaluation) {
-    if (isHalted() || !context.gateway().waitsForSites()) {
-      return false;
-    }
-    boolean lacksResult =
-        context.spec().rounds() == 0 && history.heldOut(evaluation).loss() == null;
-    return evaluation.tasks().entrySet().stream()
-        .filter(task -> task.getValue().state() instanceof SiteState.Late)
-        .anyMatch(
-            task ->
-                lacksResult
-                    || context
-                        .masks()
-                        .filter(masks -> masks.needsKeyOf(task.getKey()))
-                        .isPresent());
-  }
-
-  /** The result of a job that only evaluates says which sites it does not count. */
-  private EvaluationState.Finished withDeclines(EvaluationState.Finished evaluation) {
-    if (context.spec().rounds() > 0) {
-      return evaluation;
-    }
-    Map<SiteName, SiteTask> tasks = new HashMap<>(evaluation.tasks());
-    declines.forEach(
-        (site, why) ->
-            tasks.putIfAbsent(
-                site,
-                new SiteTask(
-                    EvaluationMachine.ATTEMPT,
-                    SiteState.Refused.declined(why),
-                    OptionalLong.empty(),
-                    0)));
-    return new EvaluationState.Finished(evaluation.reason(), SiteTasks.of(tasks));
-  }
-
-  /**
-   * Whether round 0 must be repeated for a lost site. It gives statistics their result, an analysis
-   * its sites, and secure aggregation its keys.
-   */
-  private boolean hasLostNeededSite(EvaluationState.Finished evaluation) {
-    JobSpec job = context.spec();
-    if (isHalted() || (job.rounds() > 0 && job.analysis() == null && !job.masksUpdates())) {
-      return false;
-    }
-    List<SiteName> lost =
-        evaluation.tasks().entrySet().stream()
-            .filter(task -> task.getValue().state() instanceof SiteState.Dropped)
-            .filter(task -> context.outlastsLostSites() || task.getValue().postponed())
-            .map(Map.Entry::getKey)
-            .toList();
-    return !lost.isEmpty()
-        && (evaluation.tasks().size() - lost.size() < initialQuorum
-            || (job.masksUpdates() && !Collections.disjoint(lost, JobMasks.named(job))));
-  }
-
-  /**
-   * Round 0 of an analysis is recorded only when it has found its sites; else it is played again.
-   */
-  private void freezeSites(ModelReference initial, RoundRecord.HeldOut answers) {
-    FrozenSites frozen = history.frozen();
-    if (frozen.areFound(answers)) {
-      history.initial(initial.digest(), FrozenSites.withoutLoss(answers.sites()));
-      nextRound();
-    } else if (halt.isPresent()) {
-      haltWhenIdle();
-    } else if (frozen.dropRefusing(answers)
-        && frozen.mayBeFoundAmong(
-            Stream.concat(connected.stream(), absent.keySet().stream()), answers)) {
-      evaluateInitial(initial);
-    } else if (frozen.asksAgain(answers, context.now() - startedMillis)) {
-      evaluateInitial(initial);
-    } else {
-      frozen
-          .failure(answers)
-          .ifPresentOrElse(
-              why -> end(JobState.FAILED, why),
-              () ->
-                  pause(
-                      frozen.pauseFor(answers)
-                          + absence().map(any -> ". Absent: " + absentSites()).orElse("")));
-    }
   }
 
   private void evaluate(
@@ -828,51 +611,12 @@ public final class JobRunner {
     context.activity().stopAll(context.now());
   }
 
-  /**
-   * The rules of the next evaluation.
-   *
-   * @param wantedSites to wait for before it starts
-   * @param gatherMillis how long
-   * @param committed the attempt whose model it is; none for the initial weights
-   */
-  private EvaluationPlan evaluationPlan(
-      int wantedSites, long gatherMillis, Optional<RoundEffect.RecordAttempt> committed) {
-    Patience others = committed.isPresent() ? Patience.SHORT : Patience.FULL;
-    Map<SiteName, Patience> patience = new HashMap<>();
-    committed
-        .map(RoundEffect.RecordAttempt::tasks)
-        .orElse(SiteTasks.EMPTY)
-        .forEach(
-            (site, task) -> {
-              if (task.state() instanceof SiteState.Folded) {
-                patience.put(site, Patience.FULL);
-              }
-            });
-    context.progress().lessen(patience, others);
-    RoundRules rules = context.spec().round();
-    // Round 0 is the whole of a job without rounds, and it collects the keys of secure aggregation.
-    boolean needsAll = round == 0 && (context.spec().rounds() == 0 || context.masks().isPresent());
-    return new EvaluationPlan(
-        round,
-        wantedSites,
-        gatherMillis,
-        Timeout.EVALUATION_DEADLINE.millis(rules.evaluationDeadlineMillis()),
-        rules.rejoinGraceMillis(),
-        rules.evaluationShare(),
-        patience,
-        others,
-        context.overtime(
-            Timeout.EVALUATION_DEADLINE,
-            rules.evaluationDeadlineMillis(),
-            needsAll ? Overtime.FOR_ALL_SITES : new Overtime(rules.quorum())));
-  }
-
   private void nextRound() {
     ModelReference base = head.orElseThrow();
     if (halt.isPresent()) {
       haltWhenIdle();
-    } else if (base.analysis().filter(AnalysisState.Header::ended).isPresent()) {
-      String failure = base.analysis().orElseThrow().failure();
+    } else if (base.ending().isPresent()) {
+      String failure = base.ending().orElseThrow().failure();
       end(failure == null ? JobState.COMPLETED : JobState.FAILED, failure);
     } else if (base.next().round() > context.spec().rounds()
         || history.best().whyEnough() != null) {
@@ -896,89 +640,17 @@ public final class JobRunner {
       return;
     }
     state = ShownState.TRAINING;
-    Optional<Set<SiteName>> chosen = chooser.choose(base);
-    RoundRules stated = withNewSites(recovered.map(known -> known.tasks().size()).orElse(0));
-    RoundRules rules = chosen.map(sites -> forCohort(stated, sites.size())).orElse(stated);
-    Pace pace = context.pace();
-    // A resumed job has all its attempts again. At their default, the machine sees to that.
-    int usedAttempts =
-        forgetsRefusals && !context.outlastsLostSites()
-            ? recovered.map(Recovered::endedAttempts).orElse(0)
-            : 0;
-    RoundPlan plan =
-        new RoundPlan(
-            round,
-            context.spec().seed(),
-            rules.cohort(),
-            rules.selectedSites(),
-            rules.quorum(),
-            Timeout.DEADLINE.millis(rules.deadlineMillis()),
-            rules.rejoinGraceMillis(),
-            !absent.isEmpty() && connected.size() + absent.size() >= rules.selectedSites()
-                ? 0
-                : Math.min(pace.gatherMillis(), rules.startWaitMillis()),
-            rules.startWaitMillis(),
-            pace.retryPauseMillis(),
-            pace.aggregationLimitMillis(),
-            context.spec().analysis() == null
-                ? rules.maxAttempts() + usedAttempts
-                : Integer.MAX_VALUE, // it pauses
-            context.progress().unresponsive(),
-            context.masks().map(JobMasks::plan),
-            context.spec().needs(Algorithm.Need.LATE_WORK)
-                ? context
-                    .ledger()
-                    .attempt(context.runId(), round - 1)
-                    .map(AttemptRows::late)
-                    .orElse(Set.of())
-                : Set.of(),
-            /* asksLostSitesAgain= */ false,
-            context.overtime(
-                Timeout.DEADLINE, rules.deadlineMillis(), new Overtime(rules.quorum())),
-            /* resumable= */ context.gateway().waitsForSites());
-    if (base.next().isExchange()) {
-      chosen = ExchangeSites.required(context.ledger(), context.job(), round, base.next());
-      int asked = recovered.map(known -> known.tasks().size()).orElse(0);
-      int expected = Math.max(Math.max(asked, connected.size()), history.sitesLately());
-      plan = ExchangeSites.plan(plan, context.spec(), base.next(), chosen, expected);
-    }
-
+    Optional<Set<SiteName>> chosen = plans.sites(base);
+    RoundPlan plan = plans.round(base.next(), chosen, recovered, connected.size(), absent.size());
     open(
         new RoundDriver(
             context, messages, plan, chosen, base, recovered, history, this::roundEnded));
   }
 
-  /**
-   * Returns the job's rules with room for all sites that are here, or were asked before a restart.
-   * Sums have one spare bit, so the cohort can nearly double. Masks and algorithms are made for the
-   * job's own number.
-   */
-  private RoundRules withNewSites(int asked) {
-    JobSpec job = context.spec();
-    RoundRules rules = job.round();
-    int max = Math.min(2 * rules.cohort() - 1, job.aggregator().mostUpdates());
-    int sites = Math.min(max, Math.max(asked, connected.size()));
-    return takesAllSites
-            && sites > rules.selectedSites()
-            && !job.masksUpdates()
-            && job.algorithm() == null
-        ? rules.withCohort(sites, rules.quorum())
-        : rules;
-  }
-
-  /** The quorum keeps its share of the cohort. */
-  private static RoundRules forCohort(RoundRules rules, int cohort) {
-    return rules.withCohort(
-        cohort, (int) Math.max(1, (long) rules.quorum() * cohort / rules.cohort()));
-  }
-
   private void open(Phase next) {
     open = Optional.of(next);
     next.begin(new TreeSet<>(connected));
-    isAnswering = true;
-    Map<SiteName, Queue<Envelope>> released = new HashMap<>(held);
-    held.clear();
-    released.forEach((site, queue) -> queue.forEach(message -> received(site, message)));
+    inbox.release();
   }
 
   private void roundEnded(RoundDriver.Ending ending) {
@@ -986,8 +658,8 @@ public final class JobRunner {
       roundPublished(published.attempt(), published.model());
     } else if (ending instanceof RoundDriver.Failed failed) {
       roundFailed(failed.reason());
-    } else {
-      halt = halt.or(() -> Optional.of(new Halt(true, ((RoundDriver.SetAside) ending).reason())));
+    } else if (ending instanceof RoundDriver.SetAside aside) {
+      halt = halt.or(() -> Optional.of(new Halt(aside.state(), aside.reason())));
       haltWhenIdle();
     }
   }
@@ -1011,7 +683,7 @@ public final class JobRunner {
   }
 
   private Optional<Stage> stageInWork() {
-    return head.filter(base -> base.round() < round).map(ModelReference::next);
+    return head.filter(base -> base.round() < round).map(base -> base.next().stage());
   }
 
   /** The round in work or the last one, as people count: without the exchanges of a solved head. */
@@ -1041,7 +713,7 @@ public final class JobRunner {
     RoundResult result =
         model.solve().isPresent()
             ? RoundResult.of(context, model)
-            : new RoundResult(jobRound(), round, baseDigest, committed);
+            : new RoundResult(jobRound(), round, baseDigest, committed, Optional.empty());
     if (halt.isEmpty()) { // whoever is there has just taken part
       judge(model, result, 1);
     } else if (halt.get().isPause()) { // it came meanwhile; the model is evaluated later
@@ -1054,7 +726,7 @@ public final class JobRunner {
 
   /** Judges a round's model as the job says: not at all, on the test data, or at the sites. */
   private void judge(ModelReference model, RoundResult result, int wantedSites) {
-    if (context.spec().analysis() != null) {
+    if (context.program().evaluation() == RoundProgram.Evaluation.ROLL_CALL) {
       evaluated(result, FrozenSites.withoutLoss(List.of()));
     } else if (!context.spec().evaluates(result.round())) {
       evaluated(result, null);
@@ -1062,7 +734,8 @@ public final class JobRunner {
       evaluated(result, test.judge(model));
     } else {
       evaluate(
-          evaluationPlan(
+          plans.evaluation(
+              round,
               wantedSites,
               context.spec().round().rejoinGraceMillis(),
               Optional.of(result.attempt())),
@@ -1108,8 +781,8 @@ public final class JobRunner {
                 } else if (!isHalted()) {
                   evaluate(
                       Kinds.with(
-                          evaluationPlan(
-                              rules.quorum(), rules.rejoinGraceMillis(), Optional.empty()),
+                          plans.evaluation(
+                              round, rules.quorum(), rules.rejoinGraceMillis(), Optional.empty()),
                           "round",
                           kept.round()),
                       model,
@@ -1170,7 +843,7 @@ public final class JobRunner {
     String told = why == null ? "" : why;
     context.ledger().setJobState(context.runId(), outcome, told);
     context.crash().reached(CrashMoment.JOB_ENDED);
-    isAnswering = true;
+    inbox.isAnswering = true;
     if (round > 0) {
       context.uploads().roundEnded(round);
     }
@@ -1212,6 +885,6 @@ public final class JobRunner {
             head,
             connected,
             absent,
-            cancelGathering != null && !isHalted() ? missingMembers() : List.of()));
+            cancelGathering != null && !isHalted() ? roundZero.missingMembers() : List.of()));
   }
 }

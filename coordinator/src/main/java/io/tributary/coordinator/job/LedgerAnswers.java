@@ -127,6 +127,7 @@ public final class LedgerAnswers {
         Farewell.newBuilder()
             .setRunId(job.runId())
             .setCompleted(job.state() == JobState.COMPLETED)
+            .setStopped(job.state() == JobState.STOPPED)
             .setReason(OneLine.of(job.reason()));
     best.kept(true)
         .filter(any -> farewell.getCompleted())

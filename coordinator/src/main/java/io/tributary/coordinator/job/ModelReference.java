@@ -1,8 +1,8 @@
 package io.tributary.coordinator.job;
 
-import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.exchange.HeadState;
-import io.tributary.common.exchange.Stage;
+import io.tributary.common.program.RoundProgram;
+import io.tributary.common.program.RoundStep;
 import io.tributary.common.wire.Manifest;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -15,7 +15,7 @@ import java.util.Optional;
  * @param weights little-endian floats in layout order
  * @param manifest of what sites are offered
  * @param offered the weights, or a file in which the vector of an algorithm follows them
- * @param analysis where an analysis stands, from round 1 on
+ * @param ending of a program that needs no further round
  * @param next what sites do with it
  * @param solve that has ended with it
  */
@@ -25,8 +25,8 @@ public record ModelReference(
     Path weights,
     Manifest manifest,
     Path offered,
-    Optional<AnalysisState.Header> analysis,
-    Stage next,
+    Optional<RoundProgram.Ending> ending,
+    RoundStep next,
     Optional<HeadState.Solve> solve) {
   /** Whether it is the result of a round or of a solve, and not a step on the way. */
   boolean isResult() {

@@ -10,7 +10,7 @@ import io.tributary.common.masks.MaskKey;
 import io.tributary.common.masks.MaskedRound;
 import io.tributary.common.masks.MaskedSum;
 import io.tributary.common.masks.Members;
-import io.tributary.common.masks.SummedValues;
+import io.tributary.common.program.RoundStep;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.time.Timeout;
 import io.tributary.common.tls.SiteName;
@@ -22,6 +22,7 @@ import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.OpenAnswer;
 import io.tributary.common.wire.v1.TaskStage;
 import io.tributary.common.wire.v1.UploadOffer;
+import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.LedgerException;
 import io.tributary.coordinator.ledger.MaskRow;
@@ -80,7 +81,7 @@ final class RoundDriver extends Phase {
   record Failed(String reason) implements Ending {}
 
   /** The ledger keeps the round for a later driver. */
-  record SetAside(String reason) implements Ending {}
+  record SetAside(JobState state, String reason) implements Ending {}
 
   private record Offered(TaskId task, UploadStore.UploadFacts facts) {}
 
@@ -109,6 +110,7 @@ final class RoundDriver extends Phase {
   private Runnable cancelTick = () -> {};
   private boolean ended;
   private String pausing; // why; null unless the round is to be set aside
+  private JobState pausesAs = JobState.PAUSED;
 
   private boolean detached;
 
@@ -381,14 +383,15 @@ final class RoundDriver extends Phase {
               : new Published(committed, published.orElseThrow()));
     } else if (pausing != null && !ended && !(state instanceof RoundState.Aggregating)) {
       suspend();
-      then.accept(new SetAside(pausing));
+      then.accept(new SetAside(pausesAs, pausing));
     }
   }
 
   /** An analysis that has waited in vain is paused: only its own sites can go on with it. */
   private Ending givenUp(RoundState before, RoundState.Aborted aborted) {
-    return context.spec().analysis() != null && before instanceof RoundState.Waiting
-        ? new SetAside(history.frozen().pauseFor(plan.round(), aborted.roster()))
+    return model.next().sites() instanceof RoundStep.RollCall
+            && before instanceof RoundState.Waiting
+        ? new SetAside(JobState.PAUSED, history.frozen().pauseFor(plan.round(), aborted.roster()))
         : new Failed(
             aborted.reason() + (context.gateway().waitsForSites() ? missing(aborted.tasks()) : ""));
   }
@@ -421,6 +424,7 @@ final class RoundDriver extends Phase {
     } else if (effect instanceof RoundEffect.Open open) {
       open(open.contributions());
     } else if (effect instanceof RoundEffect.OutOfTime late) {
+      pausesAs = JobState.STRANDED;
       pausing = SlowSites.outOfTime(context, name(), Timeout.DEADLINE, late.tasks());
     } else if (effect instanceof RoundEffect.SetAside) {
       pausing =
@@ -615,14 +619,14 @@ final class RoundDriver extends Phase {
 
   private void open(List<RoundEffect.Contribution> updates) {
     context.activity().stopAll(context.now());
-    if (ExchangeSites.lacksOne(ledger, context.job(), plan.round(), model.next(), updates.size())) {
+    if (RoundPlans.lacksASite(ledger, context.job(), model.next(), updates.size())) {
       whenVerified(() -> handle(new RoundEvent.Opened(context.now())));
       return;
     }
     JobMasks masks = context.masks().orElseThrow();
     MaskedRound round = masks.after(model);
     int attempt = state.attempt();
-    MaskedSum sum = SummedValues.of(context.spec(), model.next()).sum(round, inputs(updates));
+    MaskedSum sum = model.next().summed().orElseThrow().sum(round, inputs(updates));
     pending.whenDone(
         CompletableFuture.supplyAsync(
             () -> {
@@ -697,7 +701,8 @@ final class RoundDriver extends Phase {
             model.digest());
     Optional<String> violation =
         facts
-            .violation(context.spec(), context.uploadBytes(model.next()))
+            .violation(
+                context.spec(), context.uploadBytes(model.next()), context.content(model.next()))
             .or(
                 () ->
                     context
@@ -710,7 +715,7 @@ final class RoundDriver extends Phase {
     }
     offered.put(site, new Offered(task, facts));
     pending.whenDone(
-        context.uploads().open(site, task, manifest),
+        context.uploads().open(site, task, manifest, context.content(model.next())),
         lacking -> {
           if (isUploading(site, task)) {
             messages.status(site, task, lacking);

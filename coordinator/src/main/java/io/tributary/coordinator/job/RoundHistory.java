@@ -9,6 +9,7 @@ import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.Statistics;
+import io.tributary.common.model.KebabCase;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.Json;
 import io.tributary.common.tls.SiteName;
@@ -106,26 +107,24 @@ final class RoundHistory {
     RoundEffect.RecordAttempt attempt =
         new RoundEffect.RecordAttempt(
             INITIAL_ATTEMPT, Optional.of(modelDigest), heldOut.reason(), SiteTasks.EMPTY);
-    append(0, 0, "initial", modelDigest, attempt, heldOut);
+    append("initial", new RoundResult(0, 0, modelDigest, attempt, Optional.empty()), heldOut);
   }
 
   /** An attempt was aborted; the next one is measured from here. */
   void aborted(ModelReference base, RoundEffect.RecordAttempt attempt) {
     if (!base.next().isExchange()) { // of a solve, only the end is recorded
-      append(base.next().round(), base.round() + 1, "aborted", base.digest(), attempt, null);
+      append(
+          "aborted",
+          new RoundResult(
+              base.next().round(), base.round() + 1, base.digest(), attempt, Optional.empty()),
+          null);
       start();
     }
   }
 
   /** A round was committed and its model evaluated; null if the job leaves that out. */
   void committed(RoundResult result, RoundRecord.HeldOut heldOut) {
-    append(
-        result.round(),
-        result.sequence(),
-        result.round() == 0 ? Exchanges.SOLVED : "committed",
-        result.baseDigest(),
-        result.attempt(),
-        heldOut);
+    append(result.round() == 0 ? Exchanges.SOLVED : "committed", result, heldOut);
   }
 
   /** Returns how many sites have answered the last evaluation. */
@@ -166,17 +165,13 @@ final class RoundHistory {
         : (sorted.get(middle - 1) + sorted.get(middle)) / 2;
   }
 
-  private void append(
-      int round,
-      int sequence,
-      String outcome,
-      String baseDigest,
-      RoundEffect.RecordAttempt attempt,
-      RoundRecord.HeldOut heldOut) {
+  private void append(String outcome, RoundResult result, RoundRecord.HeldOut heldOut) {
+    int round = result.round();
+    RoundEffect.RecordAttempt attempt = result.attempt();
     if (has(round, attempt.attempt())) {
       return;
     }
-    List<RoundRecord.Site> sites = sites(sequence, attempt.tasks());
+    List<RoundRecord.Site> sites = sites(result.sequence(), attempt.tasks());
     long now = context.now();
     long wallMillis = now - startedMillis;
     long busyMillis = context.activity().busyMillis(now) - busyAtStart;
@@ -190,14 +185,15 @@ final class RoundHistory {
             startedAt.toString(),
             sites.stream().map(RoundRecord.Site::site).toList(),
             sites,
-            baseDigest,
+            result.baseDigest(),
             attempt.modelDigest().orElse(null),
             heldOut,
             context.gateway().bytesUp() - upAtStart,
             context.gateway().bytesDown() - downAtStart,
             wallMillis / MILLIS_PER_SECOND,
             (wallMillis - busyMillis) / MILLIS_PER_SECOND,
-            context.progress().pace());
+            context.progress().pace(),
+            result.solve().map(solve -> KebabCase.of(solve.outcome())).orElse(null));
     remember(record);
     // durable before the next attempt opens: afterwards the ledger cannot rebuild it
     context.ledger().addRecord(context.runId(), round, attempt.attempt(), Json.of(record));

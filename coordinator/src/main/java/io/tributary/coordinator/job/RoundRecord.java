@@ -38,6 +38,8 @@ import java.util.stream.Collectors;
  * @param overheadSeconds see above
  * @param pace sites that later rounds treat otherwise than most: they stalled, or need long for a
  *     step; absent if there are none
+ * @param headSolve how the solve of a head has ended with it: {@code solved}, {@code no-better},
+ *     {@code lacks-classes} or {@code cut-short}; absent without one
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record RoundRecord(
@@ -56,7 +58,46 @@ public record RoundRecord(
     long bytesDown,
     double seconds,
     double overheadSeconds,
-    List<SitePace> pace) {
+    List<SitePace> pace,
+    String headSolve) {
+  /** Of a round that ended no solve. */
+  public RoundRecord(
+      String job,
+      int round,
+      int attempt,
+      String outcome,
+      String reason,
+      String startedAt,
+      List<String> selected,
+      List<Site> sites,
+      String baseDigest,
+      String modelDigest,
+      HeldOut heldOut,
+      long bytesUp,
+      long bytesDown,
+      double seconds,
+      double overheadSeconds,
+      List<SitePace> pace) {
+    this(
+        job,
+        round,
+        attempt,
+        outcome,
+        reason,
+        startedAt,
+        selected,
+        sites,
+        baseDigest,
+        modelDigest,
+        heldOut,
+        bytesUp,
+        bytesDown,
+        seconds,
+        overheadSeconds,
+        pace,
+        null);
+  }
+
   /** Of a round whose sites all kept pace. */
   public RoundRecord(
       String job,

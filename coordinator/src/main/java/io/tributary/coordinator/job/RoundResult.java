@@ -16,7 +16,12 @@ import org.jspecify.annotations.NullMarked;
  * @param sequence the ledger's round in which the attempt was
  */
 @NullMarked
-record RoundResult(int round, int sequence, String baseDigest, RoundEffect.RecordAttempt attempt) {
+record RoundResult(
+    int round,
+    int sequence,
+    String baseDigest,
+    RoundEffect.RecordAttempt attempt,
+    Optional<HeadState.Solve> solve) {
   /** Reads it from the ledger. A round that ends with a solve is recorded with its training. */
   static RoundResult of(JobContext context, ModelReference model) {
     int round = model.next().roundsDone();
@@ -41,7 +46,8 @@ record RoundResult(int round, int sequence, String baseDigest, RoundEffect.Recor
                             + ended.sentence()
                             + shortOfSites(context, model))
                 .orElse(row.reason()),
-            AttemptRows.ended(row, ledger.uploads(context.runId(), sequence))));
+            AttemptRows.ended(row, ledger.uploads(context.runId(), sequence))),
+        solve);
   }
 
   private static String shortOfSites(JobContext context, ModelReference model) {

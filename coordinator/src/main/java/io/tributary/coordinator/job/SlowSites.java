@@ -68,7 +68,7 @@ final class SlowSites {
   }
 
   /**
-   * Returns the reason of a job that has run out of time. Its first words make the job resumable.
+   * Returns the reason of a job that has run out of time.
    *
    * @param deadline that of the phase which has failed
    */

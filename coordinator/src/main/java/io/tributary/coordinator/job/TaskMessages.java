@@ -3,6 +3,7 @@ package io.tributary.coordinator.job;
 import com.google.protobuf.ByteString;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.Stage;
+import io.tributary.common.program.RoundStep;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.ChunkSet;
 import io.tributary.common.wire.TaskId;
@@ -56,9 +57,10 @@ final class TaskMessages {
             .setRemainingMillis(Math.max(1, remainingMillis))
             .setUpdatesHeld(updatesHeld(site, task));
     if (Exchanges.areIn(context.spec())) {
-      Stage next = model.next();
+      RoundStep next = model.next();
       offer.setStage(
-          (task.kind() == TaskId.Kind.TRAIN ? next : Stage.training(next.roundsDone())).toProto());
+          (task.kind() == TaskId.Kind.TRAIN ? next.stage() : Stage.training(next.roundsDone()))
+              .toProto());
     }
     if (task.kind() == TaskId.Kind.TRAIN) {
       context.masks().ifPresent(masks -> offer.setCommittee(masks.members().committee()));

@@ -3,7 +3,6 @@ package io.tributary.coordinator.job;
 import io.tributary.common.algorithm.UpdateSource;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.masks.SummedValues;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.ChunkSet;
 import io.tributary.common.wire.Manifest;
@@ -22,6 +21,13 @@ import java.util.concurrent.CompletableFuture;
  * the connections directly; the round only opens, commits and erases.
  */
 public interface UploadStore {
+  /** Whether an upload's values can be checked as they arrive. */
+  enum Content {
+    VALUES,
+    /** Sums and masked values are checked only in their total, and a ticket has none. */
+    OPAQUE
+  }
+
   /**
    * What a site said of its update, and what the coordinator adds for the receipt.
    *
@@ -44,9 +50,8 @@ public interface UploadStore {
      * @param uploadBytes that every upload of the job has
      * @return why it is refused, or nothing
      */
-    Optional<String> violation(JobSpec job, long uploadBytes) {
-      int valueBytes =
-          SummedValues.areSentIn(job, uploadBytes) ? 1 : job.update().encoding().unitBytes();
+    Optional<String> violation(JobSpec job, long uploadBytes, Content content) {
+      int valueBytes = content == Content.OPAQUE ? 1 : job.update().encoding().unitBytes();
       long maxWeight = job.update().maxWeight();
       List<String> declaredMetrics = job.trainingMetrics();
       if (manifest.totalBytes() != uploadBytes) {
@@ -104,7 +109,7 @@ public interface UploadStore {
    *
    * @return the chunks that are lacking; fails when the disk does
    */
-  CompletableFuture<ChunkSet> open(SiteName site, TaskId task, Manifest manifest);
+  CompletableFuture<ChunkSet> open(SiteName site, TaskId task, Manifest manifest, Content content);
 
   /**
    * Checks and settles an opened update.

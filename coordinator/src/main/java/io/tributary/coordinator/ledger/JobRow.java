@@ -32,7 +32,7 @@ public record JobRow(
     String reason,
     ByteString pseudonymKey,
     Instant submittedAt) {
-  /** How the reason of a stranded job begins. It is stored, so it never changes. */
+  /** How the reason of a stranded job begins. The commands of release f0be87fc look for it. */
   public static final String STRANDED = "too few sites";
 
   /** A job that is submitted to this version. */
@@ -71,16 +71,12 @@ public record JobRow(
         runId, name, spec, jobJson, otherState, otherReason, pseudonymKey, submittedAt);
   }
 
-  /**
-   * Whether the job has failed for lack of sites, or of time. It is stored as paused, so that its
-   * accepted updates stay and it can be resumed.
-   */
   public boolean isStranded() {
-    return state == JobState.PAUSED && reason.startsWith(STRANDED);
+    return state == JobState.STRANDED;
   }
 
   /** Returns the state that people and sites are told. */
   public ShownState shownState() {
-    return isStranded() ? ShownState.FAILED : state.shown();
+    return state.shown();
   }
 }

@@ -11,6 +11,8 @@ public enum JobState {
   RUNNING,
   /** Held back by its operator until resumed. */
   PAUSED,
+  /** It has failed for lack of sites, or of time. Its work stays, and it can be resumed. */
+  STRANDED,
   /** All rounds are committed. */
   COMPLETED,
   /** A round failed for good. */
@@ -25,10 +27,15 @@ public enum JobState {
   public static final Set<JobState> ENDED = Set.of(COMPLETED, FAILED, STOPPED);
 
   /** The others. */
-  public static final Set<JobState> LIVE = Set.of(QUEUED, RUNNING, PAUSED);
+  public static final Set<JobState> LIVE = Set.of(QUEUED, RUNNING, PAUSED, STRANDED);
 
   public ShownState shown() {
-    return ShownState.valueOf(name());
+    return this == STRANDED ? ShownState.FAILED : ShownState.valueOf(name());
+  }
+
+  /** Whether only its operator lets it go on. */
+  public boolean isPaused() {
+    return this == PAUSED || this == STRANDED;
   }
 
   /** Whether nothing can happen to it any more. */

@@ -22,19 +22,13 @@ final class JobTable {
   /** Most rows remembered; twice as many as jobs may be worked on. */
   static final int MAX_KNOWN = 16;
 
-  private static final String SELECT =
-      "SELECT number, run_id, name, job, state, reason, pseudonym_key, submitted_at, checksum"
-          + " FROM runs NOT INDEXED";
-
-  /** As many question marks as there are states. */
-  private static final String IN_STATES =
-      " WHERE state IN (?" + ", ?".repeat(JobState.values().length - 1) + ")";
-
   private static final ByteString OPENING = ByteString.copyFromUtf8("{");
 
   private final Statements statements;
 
   private final Map<String, Stored> known = new NewestMap<>(MAX_KNOWN);
+
+  private boolean hasStranded;
 
   JobTable(Statements statements) {
     this.statements = statements;
@@ -47,6 +41,30 @@ final class JobTable {
    * @param row the job
    */
   record Stored(long number, JobRow row) {}
+
+  private String select() {
+    return "SELECT number, run_id, name, job, "
+        + state()
+        + ", reason, pseudonym_key, submitted_at, checksum FROM runs NOT INDEXED";
+  }
+
+  /** Has as many question marks as there are states. */
+  private String whereInStates() {
+    return " WHERE " + state() + " IN (?" + ", ?".repeat(JobState.values().length - 1) + ")";
+  }
+
+  /** A ledger that is only read is not upgraded, and up to version 4 only the reason tells. */
+  private String state() {
+    hasStranded =
+        hasStranded
+            || statements.first("PRAGMA user_version", Statements.Row::integer).orElseThrow() > 4;
+    return "iif(state = 'PAUSED' AND %s, 'STRANDED', state)"
+        .formatted(hasStranded ? "stranded" : "reason GLOB 'too few sites*'");
+  }
+
+  private static String stored(JobState state) {
+    return (state.isPaused() ? JobState.PAUSED : state).name();
+  }
 
   /** What is remembered may not be what the table says. */
   void forget() {
@@ -61,7 +79,7 @@ final class JobTable {
   }
 
   List<JobRow> all() {
-    return statements.all(SELECT + " ORDER BY number", row -> read(row).row());
+    return statements.all(select() + " ORDER BY number", row -> read(row).row());
   }
 
   /** The newest ones in these states, oldest first. */
@@ -71,7 +89,7 @@ final class JobTable {
     List<JobRow> newest =
         new ArrayList<>(
             statements.all(
-                SELECT + IN_STATES + " ORDER BY number DESC LIMIT ?",
+                select() + whereInStates() + " ORDER BY number DESC LIMIT ?",
                 row -> read(row).row(),
                 values));
     Collections.reverse(newest);
@@ -81,14 +99,14 @@ final class JobTable {
   int count(Set<JobState> states) {
     return statements
         .first(
-            "SELECT count(*) FROM runs NOT INDEXED" + IN_STATES,
+            "SELECT count(*) FROM runs NOT INDEXED" + whereInStates(),
             Statements.Row::integer,
             inStates(states, 0))
         .orElseThrow();
   }
 
   Optional<Stored> named(String name) {
-    return statements.first(SELECT + " WHERE name = ?", this::read, name);
+    return statements.first(select() + " WHERE name = ?", this::read, name);
   }
 
   Optional<Stored> find(String runId) {
@@ -96,7 +114,7 @@ final class JobTable {
     if (remembered != null) {
       return Optional.of(remembered);
     }
-    Optional<Stored> found = statements.first(SELECT + " WHERE run_id = ?", this::read, runId);
+    Optional<Stored> found = statements.first(select() + " WHERE run_id = ?", this::read, runId);
     found.ifPresent(job -> known.put(runId, job));
     return found;
   }
@@ -104,8 +122,9 @@ final class JobTable {
   void move(Stored job, JobState state, String reason) {
     known.remove(job.row().runId());
     statements.update(
-        "UPDATE runs SET state = ?, reason = ?, checksum = ? WHERE number = ?",
-        state.name(),
+        "UPDATE runs SET state = ?, reason = ?, checksum = ?%s WHERE number = ?"
+            .formatted(hasStranded ? ", stranded = " + (state == JobState.STRANDED) : ""),
+        stored(state),
         reason,
         Statements.checksum(columns(job.row().in(state, reason))),
         job.number());
@@ -207,7 +226,7 @@ final class JobTable {
       job.runId(),
       job.name(),
       storedJson.toByteArray(),
-      job.state().name(),
+      stored(job.state()),
       job.reason(),
       job.pseudonymKey().toByteArray(),
       job.submittedAt().toString()

@@ -13,7 +13,7 @@ import java.util.Set;
  * inside its transaction, before it writes anything.
  *
  * <pre>
- * job      QUEUED | RUNNING | PAUSED, as its operator likes → COMPLETED | FAILED | STOPPED
+ * job      QUEUED | RUNNING | PAUSED | STRANDED, in any order → COMPLETED | FAILED | STOPPED
  * attempt  OPEN → CLOSED → PUBLISHED;   OPEN | CLOSED → ABORTED (the next attempt) | FAILED
  * upload   COMMITTED → FOLDED | LATE | DISCARDED
  * </pre>
@@ -134,7 +134,8 @@ final class OrderRules {
     if (newest.get().phase() != Phase.OPEN) {
       return closed(name + " has ended: " + newest.get().reason());
     }
-    if (task.isPresent() && Set.of(REFUSED, LATE).contains(task.get().state())) {
+    if (task.isPresent()
+        && Set.of(REFUSED, TaskRow.DECLINED, TaskRow.EJECTED, LATE).contains(task.get().state())) {
       return closed("the task was " + task.get().state() + ": " + task.get().reason());
     }
     return Optional.empty();

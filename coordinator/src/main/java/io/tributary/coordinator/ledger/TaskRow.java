@@ -15,6 +15,11 @@ public record TaskRow(SiteName site, int attempt, String state, String reason, i
   /** The state of a task that is open. */
   public static final String WORKING = "working";
 
+  /** Two causes of a refusal. Up to ledger 4, both were stored as {@code refused}. */
+  public static final String DECLINED = "declined";
+
+  public static final String EJECTED = "ejected";
+
   /** The same, ended. */
   TaskRow ended(String otherState, String otherReason) {
     return new TaskRow(site, attempt, otherState, otherReason, rejoins);

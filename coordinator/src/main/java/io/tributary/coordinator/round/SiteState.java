@@ -80,29 +80,48 @@ public sealed interface SiteState {
   record Late(String reason) implements SiteState {}
 
   /** The site refused the task or was ejected, or its result failed a check. */
-  record Refused(String reason) implements SiteState {
+  record Refused(Cause cause, String reason) implements SiteState {
+    /** Who has refused: the coordinator's check, the site, or the operator. */
+    public enum Cause {
+      FAILED_CHECK,
+      DECLINED,
+      EJECTED
+    }
+
     private static final String DECLINED = "declined by the site";
 
     private static final String EJECTED = "ejected by the coordinator's operator";
 
+    /** The site's result has failed a check. */
+    public Refused(String reason) {
+      this(Cause.FAILED_CHECK, reason);
+    }
+
+    /** Reads a refusal that was stored without its cause, as all were up to ledger 4. */
+    public static Refused ofOlderRow(String reason) {
+      return reason.equals(EJECTED)
+          ? ejected()
+          : new Refused(reason.startsWith(DECLINED) ? Cause.DECLINED : Cause.FAILED_CHECK, reason);
+    }
+
     /** The site may take no part any more. */
     static Refused ejected() {
-      return new Refused(EJECTED);
+      return new Refused(Cause.EJECTED, EJECTED);
     }
 
     /** Whether it was the operator, who may readmit the site: then it is asked again. */
     boolean isEjected() {
-      return reason.equals(EJECTED);
+      return cause == Cause.EJECTED;
     }
 
     /** The site's policy refused the task, in the site's words. */
     public static Refused declined(String words) {
-      return new Refused(DECLINED + ": " + words);
+      return new Refused(Cause.DECLINED, DECLINED + ": " + words);
     }
 
     /** Whether the site sent a result that failed a check, rather than taking no part. */
     public boolean failedCheck() {
-      return !isEjected() && !reason.startsWith(DECLINED);
+      return cause == Cause.FAILED_CHECK;
     }
 
     @Override

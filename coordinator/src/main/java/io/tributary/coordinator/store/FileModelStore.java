@@ -8,17 +8,14 @@ import io.tributary.common.algorithm.FoldHook;
 import io.tributary.common.algorithm.FoldInput;
 import io.tributary.common.algorithm.ModelAggregator;
 import io.tributary.common.algorithm.ServerStep;
-import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
-import io.tributary.common.exchange.Exchanges;
-import io.tributary.common.exchange.HeadState;
 import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.masks.MaskedSum;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.program.RoundProgram;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.receipts.Pseudonyms;
 import io.tributary.common.receipts.ReceiptSigner;
@@ -84,6 +81,7 @@ public final class FileModelStore implements ModelStore {
   private final ModelDirectory models;
   private final JobRow job;
   private final JobSpec spec;
+  private final RoundProgram program;
   private final Layout layout;
   private final WireLimits limits;
   private final Ledger ledger;
@@ -104,8 +102,7 @@ public final class FileModelStore implements ModelStore {
 
   private volatile FoldHook hook = (base, updates, step, own) -> own.write(Optional.empty(), step);
   private FoldCounts counts; // of what was folded last; owned by the lane
-  private long modelChecksum; // likewise
-  private long stateChecksum; // likewise
+  private RoundProgram.Written checksums; // likewise
 
   /**
    * Makes a store.
@@ -137,7 +134,8 @@ public final class FileModelStore implements ModelStore {
     this.aggregator = aggregator;
     this.format = spec.fixedPoint();
     this.fold = new ModelAggregator(layout, format, aggregator, spec.update().encoding());
-    this.stateValues = HeadState.values(spec);
+    this.program = RoundProgram.of(spec);
+    this.stateValues = program.stateValues();
     this.crash = crash;
     this.keepAll = keepAll;
   }
@@ -229,7 +227,9 @@ public final class FileModelStore implements ModelStore {
           requireSound(new ModelRow(round, digest, Optional.empty()));
           models.describe(description(round, digest));
           return Kinds.with(
-              reference(round, digest, Optional.empty()), "next", Stage.training(round + 1));
+              reference(round, digest, Optional.empty()),
+              "next",
+              program.step(round + 1, Stage.training(round + 1)));
         });
   }
 
@@ -261,44 +261,15 @@ public final class FileModelStore implements ModelStore {
     return lane.perform(
         () -> {
           try {
-            if (spec.analysis() != null) {
-              MaskedSum sum =
-                  JobMasks.sum(
-                      ledger,
-                      job,
-                      base.round() + 1,
-                      base.next(),
-                      Digest.fromHex(base.digest()),
-                      updates);
-              modelChecksum =
-                  AnalysisStep.write(
-                      ledger,
-                      job,
-                      base.round() + 1,
-                      base.weights(),
-                      sum,
-                      models.unsealedFile(NEXT));
-              counts = sum.counts();
-            } else if (base.next().isExchange()) {
-              HeadStep.Written written =
-                  new HeadStep(ledger, job, base.round() + 1, HeadState.read(spec, stateOf(base)))
-                      .write(base.weights(), Digest.fromHex(base.digest()), updates, models, NEXT);
-              modelChecksum = written.model();
-              stateChecksum = written.state();
-              counts = written.counts();
-            } else {
-              counts =
-                  hook.around(
-                      base.weights(),
-                      updates,
-                      step(base),
-                      (sum, step) -> write(base, updates, sum, step));
-              modelChecksum = fold.modelChecksum();
-              stateChecksum =
-                  Exchanges.areIn(spec)
-                      ? HeadState.read(spec, stateOf(base)).write(models.unsealedStateFile(NEXT))
-                      : fold.stateChecksum();
-            }
+            StepUploads uploads = new LiveUploads(base, updates);
+            checksums =
+                program.advance(
+                    base.next(),
+                    new RoundProgram.Checkpoint(base.weights(), stateOf(base)),
+                    uploads,
+                    models.unsealedFile(NEXT),
+                    models.unsealedStateFile(NEXT));
+            counts = uploads.counts;
             crash.reached(CrashMoment.UPDATES_FOLDED);
           } finally {
             // After the head was read, so that no damage is too late to be seen.
@@ -308,32 +279,40 @@ public final class FileModelStore implements ModelStore {
         });
   }
 
-  private FoldCounts write(
-      ModelReference base,
-      List<FoldInput> updates,
-      Optional<ModelAggregator.Aggregate> given,
-      ServerStep step)
-      throws IOException {
-    RemoteSum.Sum sum;
-    if (given.isPresent()) {
-      sum = new RemoteSum.Sum(given.get(), new FoldCounts(1, Map.of())); // it need not be a mean
-    } else if (remote != null) {
-      sum = remote.of(base, updates);
-    } else if (spec.masksUpdates()) {
-      MaskedSum masked =
-          JobMasks.sum(
-              ledger, job, base.round() + 1, base.next(), Digest.fromHex(base.digest()), updates);
-      sum = new RemoteSum.Sum(masked, masked.counts());
-    } else {
-      FixedPoint fitted = RoundFormat.of(spec, updates.stream().mapToLong(FoldInput::weight));
-      if (!fitted.equals(format)) {
-        format = fitted;
-        fold = new ModelAggregator(layout, format, aggregator, spec.update().encoding());
-      }
-      return fold.fold(base.weights(), updates, models.unsealedFile(NEXT), step);
+  /** In a simulation, a user's function or a cluster may aggregate the updates. */
+  private final class LiveUploads extends StepUploads {
+    private final ModelReference base;
+    private final List<FoldInput> updates;
+
+    LiveUploads(ModelReference base, List<FoldInput> updates) {
+      super(ledger, job, base.next(), Digest.fromHex(base.digest()), updates);
+      this.base = base;
+      this.updates = updates;
     }
-    fold.apply(base.weights(), sum.aggregate(), models.unsealedFile(NEXT), step);
-    return sum.counts();
+
+    @Override
+    public RoundProgram.Written aggregate(ServerStep server) throws IOException {
+      counts = hook.around(base.weights(), updates, server, this::write);
+      return new RoundProgram.Written(fold.modelChecksum(), fold.stateChecksum());
+    }
+
+    private FoldCounts write(Optional<ModelAggregator.Aggregate> given, ServerStep server)
+        throws IOException {
+      if (given.isEmpty() && remote == null) {
+        FixedPoint fitted = RoundFormat.of(spec, updates.stream().mapToLong(FoldInput::weight));
+        if (!fitted.equals(format)) {
+          format = fitted;
+          fold = new ModelAggregator(layout, format, aggregator, spec.update().encoding());
+        }
+        return fold(fold, base.weights(), models.unsealedFile(NEXT), server);
+      }
+      RemoteSum.Sum sum =
+          given.isPresent()
+              ? new RemoteSum.Sum(given.get(), new FoldCounts(1, Map.of())) // it need not be a mean
+              : remote.of(base, updates);
+      fold.apply(base.weights(), sum.aggregate(), models.unsealedFile(NEXT), server);
+      return sum.counts();
+    }
   }
 
   /** From the state that the ledger names, so that a round folded again gives the same bits. */
@@ -344,13 +323,6 @@ public final class FileModelStore implements ModelStore {
         .orElseThrow(() -> new IllegalStateException(base.digest() + " is not the head"))
         .optimizerState()
         .map(models::stateFile);
-  }
-
-  private ServerStep step(ModelReference base) {
-    return spec.serverStep(
-        base.next().round(),
-        stateOf(base).filter(any -> !Exchanges.areIn(spec)),
-        models.unsealedStateFile(NEXT));
   }
 
   @Override
@@ -364,12 +336,12 @@ public final class FileModelStore implements ModelStore {
                       models.seal(
                           models.unsealedStateFile(NEXT),
                           stateValues,
-                          OptionalLong.of(stateChecksum)));
+                          OptionalLong.of(checksums.state())));
           String digest =
               models.seal(
                   models.unsealedFile(NEXT),
                   layout.parameterCount(),
-                  OptionalLong.of(modelChecksum));
+                  OptionalLong.of(checksums.model()));
           crash.reached(CrashMoment.MODEL_SEALED);
           ModelReference next = reference(draft.round(), digest, state);
           ledger.publish(
@@ -389,21 +361,17 @@ public final class FileModelStore implements ModelStore {
       throws IOException {
     Path weights = models.weightsFile(digest);
     Path offered = state.filter(any -> sendsState()).map(models::stateFile).orElse(weights);
-    Optional<HeadState> solving =
-        Exchanges.areIn(spec)
-            ? Optional.of(HeadState.read(spec, state.map(models::stateFile)))
-            : Optional.empty();
+    RoundProgram.Position position =
+        program.after(round, new RoundProgram.Checkpoint(weights, state.map(models::stateFile)));
     return new ModelReference(
         round,
         digest,
         weights,
         Manifest.of(offered, limits.chunkBytesFor(Files.size(offered))),
         offered,
-        spec.analysis() == null || round == 0
-            ? Optional.empty()
-            : Optional.of(AnalysisState.read(weights).header()),
-        solving.map(known -> known.after(round)).orElse(Stage.training(round + 1)),
-        solving.flatMap(known -> known.endedBy(round)));
+        position.ending(),
+        position.next(),
+        position.solve());
   }
 
   private boolean sendsState() {

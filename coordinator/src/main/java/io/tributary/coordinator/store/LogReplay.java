@@ -12,12 +12,9 @@ import io.tributary.common.algorithm.UpdateSource;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
-import io.tributary.common.exchange.Exchanges;
-import io.tributary.common.exchange.HeadState;
-import io.tributary.common.exchange.Stage;
-import io.tributary.common.masks.MaskedSum;
-import io.tributary.common.masks.SummedValues;
 import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.program.RoundProgram;
+import io.tributary.common.program.RoundStep;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.receipts.Pseudonyms;
 import io.tributary.common.receipts.StatementBodies;
@@ -127,7 +124,7 @@ public final class LogReplay {
     this.encryption = encryption;
     this.scratch = new ModelDirectory(scratch);
     this.layout = job.spec().updateLayout();
-    this.stateValues = HeadState.values(job.spec());
+    this.stateValues = RoundProgram.of(job.spec()).stateValues();
     this.current = foldIn(job.spec().fixedPoint());
     this.released =
         new ModelAggregator(
@@ -225,43 +222,14 @@ public final class LogReplay {
     String expected = entry.resultDigest().hex();
     Optional<String> counted = Optional.empty();
     try {
-      HeadState solving =
-          Exchanges.areIn(job.spec()) && entry.sequence() > 0
-              ? HeadState.read(job.spec(), stateBefore(entry))
-              : null;
-      Stage stage =
-          solving == null ? Stage.training(entry.sequence()) : solving.after(entry.sequence() - 1);
       if (!entry.opened().equals(JobMasks.opened(ledger, job, entry.sequence()))) {
         throw new NotReplayable("the ledger's committee or opened key is not the log's");
       }
       if (entry.sequence() == 0) {
         ImportedModels.besideJob(directory.modelDirectory())
             .writeFirst(job.spec(), scratch.unsealedFile(NEXT));
-      } else if (stage.isExchange()) {
-        HeadStep step = new HeadStep(ledger, job, entry.sequence(), solving);
-        counted =
-            countedOtherwise(
-                entry,
-                step.write(base(entry), entry.baseDigest(), inputs(entry), scratch, NEXT).counts());
-      } else if (SummedValues.areSentIn(job.spec())) {
-        MaskedSum sum =
-            JobMasks.sum(ledger, job, entry.sequence(), stage, entry.baseDigest(), inputs(entry));
-        if (job.spec().analysis() == null) {
-          fold.apply(base(entry), sum, scratch.unsealedFile(NEXT), step(entry, stage));
-        } else {
-          long unusedChecksum =
-              AnalysisStep.write(
-                  ledger, job, entry.sequence(), base(entry), sum, scratch.unsealedFile(NEXT));
-        }
-        counted = countedOtherwise(entry, sum.counts());
       } else {
-        List<FoldInput> inputs = inputs(entry);
-        FoldCounts counts =
-            fold.fold(base(entry), inputs, scratch.unsealedFile(NEXT), step(entry, stage));
-        counted = countedOtherwise(entry, counts);
-      }
-      if (solving != null && !stage.isExchange()) {
-        long unusedChecksum = solving.write(scratch.unsealedStateFile(NEXT));
+        counted = countedOtherwise(entry, advance(entry, fold));
       }
       String actual = scratch.seal(scratch.unsealedFile(NEXT), layout.parameterCount());
       String state = sealedState(entry.sequence());
@@ -314,12 +282,24 @@ public final class LogReplay {
     }
   }
 
-  private ServerStep step(LogEntry entry, Stage stage) throws NotReplayable {
-    return job.spec()
-        .serverStep(
-            stage.round(),
-            Exchanges.areIn(job.spec()) ? Optional.empty() : stateBefore(entry),
-            scratch.unsealedStateFile(NEXT));
+  private FoldCounts advance(LogEntry entry, ModelAggregator aggregator)
+      throws IOException, NotReplayable {
+    RoundProgram program = RoundProgram.of(job.spec());
+    List<FoldInput> inputs = inputs(entry);
+    var from = new RoundProgram.Checkpoint(base(entry), stateBefore(entry));
+    RoundStep step = program.after(entry.sequence() - 1, from).next();
+    StepUploads uploads =
+        new StepUploads(ledger, job, step, entry.baseDigest(), inputs) {
+          @Override
+          public RoundProgram.Written aggregate(ServerStep server) throws IOException {
+            counts = fold(aggregator, from.model(), scratch.unsealedFile(NEXT), server);
+            return new RoundProgram.Written(aggregator.modelChecksum(), aggregator.stateChecksum());
+          }
+        };
+    var unusedChecksums =
+        program.advance(
+            step, from, uploads, scratch.unsealedFile(NEXT), scratch.unsealedStateFile(NEXT));
+    return uploads.counts;
   }
 
   private Optional<Path> stateBefore(LogEntry entry) throws NotReplayable {

@@ -4,7 +4,6 @@ import io.netty.buffer.ByteBuf;
 import io.tributary.common.algorithm.Algorithm;
 import io.tributary.common.algorithm.UpdateRules;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.masks.SummedValues;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.tensor.Layout;
@@ -16,7 +15,7 @@ import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.ProtocolException;
 import io.tributary.common.wire.SpoolCipher;
 import io.tributary.common.wire.TaskId;
-import io.tributary.coordinator.job.RemoteSum;
+import io.tributary.coordinator.job.UploadStore;
 import io.tributary.coordinator.job.UploadStore.Commit;
 import io.tributary.coordinator.job.UploadStore.UploadFacts;
 import io.tributary.coordinator.ledger.JobRow;
@@ -111,7 +110,7 @@ final class SpoolUpload {
   }
 
   /** Prepares for a manifest, or goes on with it. */
-  ChunkSet open(Manifest offered) throws IOException {
+  ChunkSet open(Manifest offered, UploadStore.Content kind) throws IOException {
     Optional<UploadRow> standing = receipts.standing(site, task);
     if (standing.isPresent() || refused.isPresent()) {
       String had = standing.map(UploadRow::digest).orElseGet(() -> manifest().digest().hex());
@@ -122,14 +121,14 @@ final class SpoolUpload {
     }
     if (spool == null || !offered.equals(manifest)) {
       close();
-      spool = openSpool(offered);
+      spool = openSpool(offered, kind);
       manifest = offered;
       verifiedBytes = offered.totalBytes() - bytesOf(spool.lacking());
     }
     return spool.lacking();
   }
 
-  private ChunkSpool openSpool(Manifest offered) throws IOException {
+  private ChunkSpool openSpool(Manifest offered, UploadStore.Content kind) throws IOException {
     Path file = directory.file(task.round(), task.attempt(), site);
     SpoolCipher cipher;
     try {
@@ -139,12 +138,7 @@ final class SpoolUpload {
     }
     UpdateRules rules = job.spec().update();
     checked = new ValueCheck(layout, rules.maxAbs(), rules.encoding());
-    // Masked values are checked as a sum, and a ticket has none.
-    ChunkInspector values =
-        SummedValues.areSentIn(job.spec(), offered.totalBytes())
-                || offered.totalBytes() == RemoteSum.TICKET_BYTES
-            ? ChunkInspector.NONE
-            : checked;
+    ChunkInspector values = kind == UploadStore.Content.VALUES ? checked : ChunkInspector.NONE;
     checksum = 0;
     ChunkInspector inspector =
         (offset, content) -> {

@@ -159,9 +159,10 @@ public final class SpoolUploadStore implements UploadStore {
   }
 
   @Override
-  public CompletableFuture<ChunkSet> open(SiteName site, TaskId task, Manifest manifest) {
+  public CompletableFuture<ChunkSet> open(
+      SiteName site, TaskId task, Manifest manifest, Content content) {
     SpoolUpload upload = uploads.computeIfAbsent(new Key(site, task), key -> newUpload(site, task));
-    return upload.lane().submit(() -> upload.open(manifest));
+    return upload.lane().submit(() -> upload.open(manifest, content));
   }
 
   /**

@@ -494,7 +494,7 @@ class JobRunnerTest {
     }
     assertThat(world.refusedConnections).isEmpty();
     world.play();
-    assertThat(world.refusedConnections).hasSize(JobRunner.MAX_HELD);
+    assertThat(world.refusedConnections).hasSize(JobInbox.MAX_HELD);
   }
 
   @Test

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.RoundRules;
+import io.tributary.common.program.Payload;
+import io.tributary.common.program.RoundStep;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.TaskId;
@@ -12,7 +14,6 @@ import io.tributary.common.wire.v1.SignedStatement;
 import io.tributary.common.wire.v1.TaskOffer;
 import io.tributary.common.wire.v1.UploadStatus;
 import io.tributary.coordinator.ledger.JobRow;
-import io.tributary.coordinator.round.Overtime;
 import io.tributary.coordinator.round.RoundEvent;
 import io.tributary.coordinator.round.RoundMachine;
 import io.tributary.coordinator.round.RoundPlan;
@@ -265,43 +266,24 @@ class SlowSiteTest {
   void anExchangeWaitsForEverySiteOfItsSolveWhateverTheQuorum() {
     SiteName first = new SiteName("fast");
     TreeSet<SiteName> sites = new TreeSet<>(Set.of(first, new SiteName("slow")));
-    RoundPlan usual =
-        new RoundPlan(
+    deploy(World.job(1, both().quorum(1).build()));
+    RoundStep gradient =
+        new RoundStep(
             2,
-            0,
-            2,
-            2,
+            new Stage(Stage.Kind.GRADIENT, 1, 2),
+            Payload.HEAD_SUMS,
             1,
-            MINUTE,
-            0,
-            0,
-            1,
-            0,
-            1,
-            3,
-            Set.of(),
             Optional.empty(),
-            Set.of(),
-            false,
-            new Overtime(1),
-            true);
-    RoundMachine machine =
-        new RoundMachine(
-            ExchangeSites.plan(
-                usual,
-                World.job(1, both().build()),
-                new Stage(Stage.Kind.TUNING, 1, 2),
-                Optional.of(sites),
-                2),
-            true);
-
+            new RoundStep.SameAs(1, false));
+    RoundPlan plan = world.runner.plans.round(gradient, Optional.of(sites), Optional.empty(), 2, 0);
+    RoundMachine machine = new RoundMachine(plan, true);
     RoundState state = machine.initial();
     for (RoundEvent event :
         List.of(
             new RoundEvent.Began(0, sites),
             new RoundEvent.UpdateDurable(
                 1, first, 1, new UpdateReceipt("sum", 1, SignedStatement.getDefaultInstance())),
-            new RoundEvent.TimePassed(2 * MINUTE))) {
+            new RoundEvent.TimePassed(plan.deadlineMillis() + MINUTE))) {
       state = machine.step(state, event).state();
     }
 

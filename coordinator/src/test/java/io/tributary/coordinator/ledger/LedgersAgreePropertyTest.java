@@ -174,7 +174,8 @@ class LedgersAgreePropertyTest {
   private static JobState state(Step step) {
     return switch (step.variant()) {
       case 0 -> JobState.STOPPED;
-      case 1, 2, 3 -> JobState.PAUSED;
+      case 1, 2 -> JobState.PAUSED;
+      case 3 -> JobState.STRANDED;
       case 4, 5, 6 -> JobState.QUEUED;
       default -> JobState.RUNNING;
     };

@@ -10,6 +10,7 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,7 +28,7 @@ class SchemaTest {
       assertThat(ledger.jobs()).hasSize(1);
     }
     try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + file())) {
-      assertThat(Schema.number(connection, "user_version")).isEqualTo(5);
+      assertThat(Schema.number(connection, "user_version")).isEqualTo(6);
       assertThat(Schema.query(connection, "SELECT name FROM pets")).containsExactly("x");
     }
     SqliteLedger.open(file(), then(ADD), LedgerFile.MAX_PAGES).close();
@@ -49,7 +50,7 @@ class SchemaTest {
   void readsAnOlderLedgerWithoutUpgradingIt() throws SQLException {
     fill();
     try (Connection connection = new LedgerFile(file(), then(ADD)).openForReading()) {
-      assertThat(Schema.number(connection, "user_version")).isEqualTo(4);
+      assertThat(Schema.number(connection, "user_version")).isEqualTo(5);
     }
   }
 
@@ -57,8 +58,8 @@ class SchemaTest {
   void knowsItsOwnShapeToTheLetter() throws SQLException {
     fill();
     try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + file())) {
-      assertThat(Schema.CURRENT.hasShape(connection, 4)).isTrue();
-      assertThat(then(ADD).hasShape(connection, 5)).isFalse();
+      assertThat(Schema.CURRENT.hasShape(connection, 5)).isTrue();
+      assertThat(then(ADD).hasShape(connection, 6)).isFalse();
     }
   }
 
@@ -90,6 +91,24 @@ class SchemaTest {
         assertThat(ledger.masks(run, 2, MaskRow.Kind.UPLOAD_KEY)).isEmpty();
         assertThat(ledger.masks(run, 1, MaskRow.Kind.OPENED)).isEmpty();
       }
+    }
+  }
+
+  @Test
+  void aJobThatLedger4KnewAsStrandedByItsReasonStaysSo() {
+    NativeSqlite.load(home.resolve("native"));
+    try (Ledger old =
+        SqliteLedger.open(
+            file(), new Schema(Schema.CURRENT.scripts().subList(0, 4)), LedgerFile.MAX_PAGES)) {
+      assertThat(old.addJob(Rows.run("lost"))).isTrue();
+      old.setJobState(Rows.run("lost").runId(), JobState.PAUSED, "too few sites: a is away");
+      assertThat(old.jobs()).allMatch(JobRow::isStranded);
+    }
+    try (Ledger upgraded = SqliteLedger.open(file(), home.resolve("native"))) {
+      assertThat(upgraded.jobs(Set.of(JobState.STRANDED), 9)).hasSize(1);
+      upgraded.setJobState(
+          Rows.run("lost").runId(), JobState.PAUSED, "too few sites, says its operator");
+      assertThat(upgraded.jobs()).noneMatch(JobRow::isStranded);
     }
   }
 

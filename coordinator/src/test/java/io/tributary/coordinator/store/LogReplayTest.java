@@ -1,5 +1,6 @@
 package io.tributary.coordinator.store;
 
+import static io.tributary.coordinator.job.UploadStore.Content.VALUES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
@@ -147,7 +148,7 @@ class LogReplayTest {
     } // the note
     update.rewind();
     Manifest manifest = Samples.manifest(update);
-    ChunkSet lacking = store.open(site, task, manifest).join();
+    ChunkSet lacking = store.open(site, task, manifest, VALUES).join();
     for (int i = lacking.next(0); i >= 0; i = lacking.next(i + 1)) {
       store
           .chunk(

@@ -1,5 +1,6 @@
 package io.tributary.coordinator.store;
 
+import static io.tributary.coordinator.job.UploadStore.Content.VALUES;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.ByteBuf;
@@ -69,7 +70,7 @@ class SpoolConcurrencyTest {
   private CompletableFuture<Commit> upload(SpoolUploadStore store, int index) {
     ByteBuffer update = Samples.update(index / 10f);
     Manifest manifest = Samples.manifest(update);
-    var unusedLacking = store.open(site(index), TASK, manifest);
+    var unusedLacking = store.open(site(index), TASK, manifest, VALUES);
     for (int i = 0; i < manifest.chunkCount(); i++) {
       ByteBuf data =
           Unpooled.copiedBuffer(

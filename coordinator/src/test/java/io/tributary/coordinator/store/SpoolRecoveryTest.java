@@ -1,5 +1,6 @@
 package io.tributary.coordinator.store;
 
+import static io.tributary.coordinator.job.UploadStore.Content.VALUES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -75,7 +76,7 @@ class SpoolRecoveryTest {
 
   private static void upload(SpoolUploadStore store, SiteName site, ByteBuffer update) {
     Manifest manifest = Samples.manifest(update);
-    ChunkSet lacking = store.open(site, TASK, manifest).join();
+    ChunkSet lacking = store.open(site, TASK, manifest, VALUES).join();
     for (int i = lacking.next(0); i >= 0; i = lacking.next(i + 1)) {
       store
           .chunk(
@@ -275,7 +276,7 @@ class SpoolRecoveryTest {
 
   private byte[] firstChunkOnDisk(SpoolUploadStore store, ByteBuffer update) throws IOException {
     Manifest manifest = Samples.manifest(update);
-    assertThat(store.open(Samples.NORTH, TASK, manifest).join().contains(0)).isTrue();
+    assertThat(store.open(Samples.NORTH, TASK, manifest, VALUES).join().contains(0)).isTrue();
     store.chunk(Samples.NORTH, TASK, 0, Unpooled.wrappedBuffer(update.slice(0, 512))).join();
     return Arrays.copyOf(Files.readAllBytes(spooled(Samples.NORTH)), 512);
   }
@@ -315,7 +316,8 @@ class SpoolRecoveryTest {
     encipher();
     SpoolUploadStore store = newStore();
     upload(store, Samples.NORTH, Samples.update(0.5f));
-    var unusedLacking = store.open(Samples.SOUTH, TASK, Samples.manifest(Samples.update(1))).join();
+    var unusedLacking =
+        store.open(Samples.SOUTH, TASK, Samples.manifest(Samples.update(1)), VALUES).join();
     Samples.publish(ledger, 1, 1);
     store.erase(Samples.NORTH, TASK);
     store.erase(Samples.SOUTH, TASK);

@@ -1,5 +1,6 @@
 package io.tributary.coordinator.store;
 
+import static io.tributary.coordinator.job.UploadStore.Content.VALUES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -78,7 +79,7 @@ class SpoolSizeTest {
   }
 
   private Commit upload(SiteName site) {
-    ChunkSet lacking = store.open(site, TASK, MANIFEST).join();
+    ChunkSet lacking = store.open(site, TASK, MANIFEST, VALUES).join();
     for (int i = lacking.next(0); i >= 0; i = lacking.next(i + 1)) {
       chunk(site, i, part(i)).join();
     }
@@ -93,7 +94,7 @@ class SpoolSizeTest {
     larger[0] ^= 1;
     Files.write(spooled(), larger);
 
-    ChunkSet lacking = store.open(SITE, TASK, MANIFEST).join();
+    ChunkSet lacking = store.open(SITE, TASK, MANIFEST, VALUES).join();
 
     assertThat(Files.size(spooled())).isEqualTo(MANIFEST.totalBytes());
     assertThat(lacking.cardinality()).isEqualTo(1); // what matches its digest is not sent again
@@ -115,7 +116,7 @@ class SpoolSizeTest {
 
   @Test
   void chunksBeyondTheManifestAreRefusedWithBothNumbersAndTheUploadGoesOn() {
-    var unusedLacking = store.open(SITE, TASK, MANIFEST).join();
+    var unusedLacking = store.open(SITE, TASK, MANIFEST, VALUES).join();
     int count = MANIFEST.chunkCount();
     assertThatThrownBy(() -> chunk(SITE, count, part(0)).join())
         .hasCauseInstanceOf(ProtocolException.class)
@@ -161,7 +162,7 @@ class SpoolSizeTest {
   @Test
   void aDiskWithTooLittleRoomIsNamedWithBothNumbersAndOthersGoOn() throws IOException {
     Manifest large = beyondTheDisk();
-    assertThatThrownBy(() -> store.open(SITE, TASK, large).join())
+    assertThatThrownBy(() -> store.open(SITE, TASK, large, VALUES).join())
         .hasCauseInstanceOf(IOException.class)
         .hasMessageContaining(spooled() + " needs " + large.totalBytes() + " more bytes but")
         .hasMessageContaining("its disk has only")

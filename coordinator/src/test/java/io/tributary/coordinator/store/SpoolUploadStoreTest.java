@@ -1,5 +1,6 @@
 package io.tributary.coordinator.store;
 
+import static io.tributary.coordinator.job.UploadStore.Content.VALUES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -80,7 +81,7 @@ class SpoolUploadStoreTest {
 
   private Commit upload(ByteBuffer update) {
     Manifest manifest = Samples.manifest(update);
-    ChunkSet lacking = store.open(SITE, TASK, manifest).join();
+    ChunkSet lacking = store.open(SITE, TASK, manifest, VALUES).join();
     for (int i = lacking.next(0); i >= 0; i = lacking.next(i + 1)) {
       chunk(update, manifest, i).join();
     }
@@ -122,7 +123,7 @@ class SpoolUploadStoreTest {
     Files.delete(spooled()); // so that nothing could be checked again
     store = newStore(CrashPoint.NONE);
     assertThat(commit(update)).isEqualTo(first);
-    assertThat(store.open(SITE, TASK, Samples.manifest(update)).join().isEmpty()).isTrue();
+    assertThat(store.open(SITE, TASK, Samples.manifest(update), VALUES).join().isEmpty()).isTrue();
     assertThat(spooled()).doesNotExist();
     assertThat(commit(update)).isEqualTo(first);
   }
@@ -141,11 +142,11 @@ class SpoolUploadStoreTest {
     ByteBuffer update = Samples.update(0.5f);
     update.putFloat(0, 0.25f); // chunks differ
     Manifest manifest = Samples.manifest(update);
-    var unusedLacking = store.open(SITE, TASK, manifest).join();
+    var unusedLacking = store.open(SITE, TASK, manifest, VALUES).join();
     chunk(update, manifest, 0).join();
     chunk(update, manifest, 2).join();
     store = newStore(CrashPoint.NONE);
-    ChunkSet lacking = store.open(SITE, TASK, manifest).join();
+    ChunkSet lacking = store.open(SITE, TASK, manifest, VALUES).join();
     assertThat(lacking.contains(0) || lacking.contains(2)).isFalse();
     assertThat(lacking.cardinality()).isEqualTo(manifest.chunkCount() - 2);
     assertThat(upload(update)).isInstanceOf(Commit.Durable.class);
@@ -200,7 +201,7 @@ class SpoolUploadStoreTest {
 
   private static Commit uploadWhole(SpoolUploadStore store, TaskId task, ByteBuffer update) {
     Manifest manifest = Samples.manifest(update);
-    ChunkSet lacking = store.open(SITE, task, manifest).join();
+    ChunkSet lacking = store.open(SITE, task, manifest, VALUES).join();
     for (int i = lacking.next(0); i >= 0; i = lacking.next(i + 1)) {
       store
           .chunk(
@@ -248,9 +249,9 @@ class SpoolUploadStoreTest {
   void asksForWhatIsLackingAfterACut() {
     ByteBuffer update = Samples.update(0.5f);
     Manifest manifest = Samples.manifest(update);
-    var unusedLacking = store.open(SITE, TASK, manifest).join();
+    var unusedLacking = store.open(SITE, TASK, manifest, VALUES).join();
     chunk(update, manifest, 1).join();
-    ChunkSet lacking = store.open(SITE, TASK, manifest).join();
+    ChunkSet lacking = store.open(SITE, TASK, manifest, VALUES).join();
     assertThat(lacking.contains(1)).isFalse();
     assertThat(lacking.cardinality()).isEqualTo(manifest.chunkCount() - 1);
     assertThat(commit(update)).isEqualTo(new Commit.Incomplete(lacking));
@@ -260,7 +261,7 @@ class SpoolUploadStoreTest {
   void refusesAChunkThatIsNotWhatWasOfferedAndGoesOn() {
     ByteBuffer update = Samples.update(0.5f);
     Manifest manifest = Samples.manifest(update);
-    var unusedLacking = store.open(SITE, TASK, manifest).join();
+    var unusedLacking = store.open(SITE, TASK, manifest, VALUES).join();
     assertThatThrownBy(() -> chunk(Samples.update(0.25f), manifest, 0).join())
         .hasCauseInstanceOf(ProtocolException.class)
         .hasMessageContaining("SHA-256");
@@ -271,7 +272,7 @@ class SpoolUploadStoreTest {
   void aFailingDiskSettlesNothingAndTheSiteGoesOnWhereItWas() {
     ByteBuffer update = Samples.update(0.5f);
     Manifest manifest = Samples.manifest(update);
-    var unusedLacking = store.open(SITE, TASK, manifest).join();
+    var unusedLacking = store.open(SITE, TASK, manifest, VALUES).join();
     chunk(update, manifest, 0).join();
     Thread.currentThread().interrupt(); // the channel fails in the middle of the write
     CompletableFuture<Void> failed = chunk(update, manifest, 1);
@@ -279,7 +280,7 @@ class SpoolUploadStoreTest {
     assertThatThrownBy(failed::join).hasCauseInstanceOf(java.io.IOException.class);
     assertThat(chunk(update, manifest, 2)).isCompleted(); // ignored
     assertThatThrownBy(() -> commit(update)).hasCauseInstanceOf(java.io.IOException.class);
-    assertThat(store.open(SITE, TASK, manifest).join().contains(0)).isFalse();
+    assertThat(store.open(SITE, TASK, manifest, VALUES).join().contains(0)).isFalse();
     assertThat(upload(update)).isInstanceOf(Commit.Durable.class);
   }
 
@@ -287,7 +288,7 @@ class SpoolUploadStoreTest {
   void aDiskThatFailsAtTheCommitSettlesNothing() {
     ByteBuffer update = Samples.update(0.5f);
     Manifest manifest = Samples.manifest(update);
-    ChunkSet lacking = store.open(SITE, TASK, manifest).join();
+    ChunkSet lacking = store.open(SITE, TASK, manifest, VALUES).join();
     for (int i = lacking.next(0); i >= 0; i = lacking.next(i + 1)) {
       chunk(update, manifest, i).join();
     }
@@ -304,7 +305,7 @@ class SpoolUploadStoreTest {
     var unusedCommit = upload(Samples.update(0.5f));
     Manifest other = Samples.manifest(Samples.update(0.25f));
     for (int i = 0; i < 2; i++) {
-      assertThatThrownBy(() -> store.open(SITE, TASK, other).join())
+      assertThatThrownBy(() -> store.open(SITE, TASK, other, VALUES).join())
           .hasMessageContaining("another update of this task");
       assertThat(spooled()).hasBinaryContent(Samples.content(Samples.update(0.5f)));
       store = newStore(CrashPoint.NONE);
@@ -315,7 +316,7 @@ class SpoolUploadStoreTest {
   void sitesShareNothing() {
     var unusedCommit = upload(Samples.update(0.5f));
     Manifest same = Samples.manifest(Samples.update(0.5f));
-    ChunkSet lacking = store.open(Samples.SOUTH, TASK, same).join();
+    ChunkSet lacking = store.open(Samples.SOUTH, TASK, same, VALUES).join();
     assertThat(lacking).isEqualTo(ChunkSet.all(same.chunkCount()));
   }
 
@@ -323,7 +324,7 @@ class SpoolUploadStoreTest {
   void aChunkAfterErasureIsIgnoredAndLeavesNothing() {
     ByteBuffer update = Samples.update(0.5f);
     Manifest manifest = Samples.manifest(update);
-    var unusedLacking = store.open(SITE, TASK, manifest).join();
+    var unusedLacking = store.open(SITE, TASK, manifest, VALUES).join();
     store.erase(SITE, TASK);
     assertThat(directory.spool()).isEmptyDirectory();
     assertThat(chunk(update, manifest, 0)).isCompleted();
@@ -346,7 +347,7 @@ class SpoolUploadStoreTest {
   void theEndOfARoundErasesAllThatIsLeftOfItAndNothingElse() throws Exception {
     var unusedCommit = upload(Samples.update(0.5f));
     ByteBuffer other = Samples.update(0.25f);
-    var unusedOpen = store.open(Samples.SOUTH, TASK, Samples.manifest(other)).join();
+    var unusedOpen = store.open(Samples.SOUTH, TASK, Samples.manifest(other), VALUES).join();
     Path later = directory.spool().resolve("5.1/south.part");
     Files.createDirectories(later.getParent());
     Files.writeString(later, "x");
@@ -380,7 +381,7 @@ class SpoolUploadStoreTest {
   void aClosedStoreForgetsItsUploads() {
     ByteBuffer update = Samples.update(0.5f);
     Manifest manifest = Samples.manifest(update);
-    var unusedLacking = store.open(SITE, TASK, manifest).join();
+    var unusedLacking = store.open(SITE, TASK, manifest, VALUES).join();
     store.close().join();
     assertThat(chunk(update, manifest, 0)).isCompleted();
     assertThatThrownBy(() -> commit(update)).hasMessageContaining("was not opened");

@@ -6,6 +6,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.wire.Manifest;
+import io.tributary.coordinator.job.UploadStore;
 import io.tributary.coordinator.ledger.Ledger;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -55,7 +56,7 @@ class SpoolWritingTest {
     new Random(1).nextBytes(content);
     Manifest manifest = Manifest.of(ByteBuffer.wrap(content), CHUNK_BYTES);
     SpoolUpload upload = store().newUpload(Samples.NORTH, Samples.task(4, 1));
-    assertThat(upload.open(manifest).cardinality()).isEqualTo(CHUNKS);
+    assertThat(upload.open(manifest, UploadStore.Content.VALUES).cardinality()).isEqualTo(CHUNKS);
     for (int i = 0; i < CHUNKS; i++) {
       ByteBuf chunk = Unpooled.wrappedBuffer(content, i * CHUNK_BYTES, CHUNK_BYTES);
       assertThat(upload.accept(i, chunk)).isTrue();

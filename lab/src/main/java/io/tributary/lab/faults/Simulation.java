@@ -261,7 +261,7 @@ public final class Simulation {
 
   /** Until it does: the coordinator may be down just then. */
   private void resume() {
-    if (run().filter(run -> run.state() == JobState.PAUSED).isPresent()) {
+    if (run().filter(run -> run.state().isPaused()).isPresent()) {
       coordinator.ask(jobs -> jobs.resume(name()));
       events.after(RESUME_AGAIN_MILLIS, this::resume);
     }

@@ -10,8 +10,8 @@ import io.tributary.common.analysis.methods.Analyses;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.masks.SummedValues;
 import io.tributary.common.model.AnalysisRules;
+import io.tributary.common.program.AnalysisProgram;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -48,7 +48,7 @@ final class AnalysisTableCheck {
     }
     SiteRows rows = new SiteRows(rules, columns.values());
     requirePossible(
-        Analyses.of(SummedValues.plan(job)),
+        Analyses.of(AnalysisProgram.plan(job)),
         rows,
         row -> table.file(dealt[row]) + " line " + table.line(dealt[row]));
     int dropped = rows.count() - rows.withValuesIn(SiteRows.required(rules)).cardinality();

@@ -211,7 +211,7 @@ final class ClusterDriver implements RemoteSum {
 
     int next =
         ClusterNode.trainingRound(
-            job, base.next().round(), base.next().kind() == Stage.Kind.TRAINING);
+            job, base.next().round(), base.next().stage().kind() == Stage.Kind.TRAINING);
     if (round != next || !train) { // the tickets are of a driver that was killed
       begin(next, true, FloatFile.values(ByteBuffer.wrap(Files.readAllBytes(base.weights()))));
     }

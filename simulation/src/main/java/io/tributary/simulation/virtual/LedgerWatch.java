@@ -65,7 +65,7 @@ final class LedgerWatch extends ForwardingLedger {
   /** Nobody could resume a simulation, so a pause ends it. */
   @Override
   public void setJobState(String runId, JobState state, String reason) {
-    if (state == JobState.PAUSED) {
+    if (state.isPaused()) {
       throw UserErrorException.failed("the simulation cannot go on: " + reason, null);
     }
     super.setJobState(runId, state, reason);

@@ -12,6 +12,9 @@ import io.tributary.common.exchange.Stage;
 import io.tributary.common.head.LastLayer;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.program.Payload;
+import io.tributary.common.program.RoundProgram;
+import io.tributary.common.program.SolvingProgram;
 import io.tributary.common.store.FloatFile;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.TaskId;
@@ -145,6 +148,7 @@ class SolvedHeadJobTest extends VirtualFederation {
   }
 
   @Test
+  @Tag("repeats")
   void restartsWithinASolveAndAtItsEndsChangeNoBit() throws IOException {
     JobSpec job = job(LORA, false);
     assertThat(play(Kinds.with(job, "name", "calm"), 4)).startsWith("COMPLETED");
@@ -308,11 +312,16 @@ class SolvedHeadJobTest extends VirtualFederation {
     assertThat(play(Kinds.with(job, "name", "large"), 4)).startsWith("FAILED");
     assertThat(logged()).contains("with the sums that solve its head");
     assertThat(said).noneMatch(Envelope::hasUploadOffer);
-    policy = Kinds.with(policy, "max-bytes", policy.maxBytes() + 200 * Exchanges.mostBytes(job));
+    policy =
+        Kinds.with(
+            policy,
+            "max-bytes",
+            policy.maxBytes()
+                + 200 * RoundProgram.of(job).release(Payload.HEAD_SUMS).orElseThrow().maxBytes());
     startCoordinator();
     assertThat(play(job, 4)).startsWith("COMPLETED");
     // The words of both losses follow the three counts.
-    int word = Exchanges.format(job).values(1) * MaskFormat.VALUE_BYTES;
+    int word = new SolvingProgram(job).format().values(1) * MaskFormat.VALUE_BYTES;
     try (Stream<Path> files =
         Files.list(CoordinatorHome.job(directory, "job").kept().resolve("2"))) {
       assertThat(files)
@@ -320,7 +329,8 @@ class SolvedHeadJobTest extends VirtualFederation {
           .allSatisfy(
               file -> {
                 byte[] sent = Files.readAllBytes(file);
-                assertThat(sent).hasSize((int) Exchanges.bytes(job, false));
+                assertThat(sent)
+                    .hasSize((int) RoundProgram.of(job).step(2, offered.get(2)).bytes());
                 assertThat(Arrays.copyOfRange(sent, 3 * word, 15 * word)).containsOnly(0);
               });
     }

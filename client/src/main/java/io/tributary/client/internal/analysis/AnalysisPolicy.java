@@ -4,8 +4,8 @@ import io.tributary.client.SitePolicy;
 import io.tributary.common.analysis.Analysis;
 import io.tributary.common.analysis.methods.Analyses;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.masks.SummedValues;
 import io.tributary.common.model.AnalysisRules;
+import io.tributary.common.program.AnalysisProgram;
 import java.util.Optional;
 
 /** What a site's policy says of an analysis, whatever the rows are. */
@@ -18,7 +18,7 @@ public final class AnalysisPolicy {
     if (rules == null) {
       return Optional.empty();
     }
-    Analysis<?> analysis = Analyses.of(SummedValues.plan(job));
+    Analysis<?> analysis = Analyses.of(AnalysisProgram.plan(job));
     String why = null;
     if (policy.analyses() == null
         ? (!givesStatistics || policy.maxEpsilon() != null)

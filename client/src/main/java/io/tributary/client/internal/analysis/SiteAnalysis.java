@@ -19,7 +19,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.masks.SummedValues;
+import io.tributary.common.program.AnalysisProgram;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.SiteCheck;
 import java.io.IOException;
@@ -76,7 +76,7 @@ public final class SiteAnalysis<S> {
     return new SiteAnalysis<>(
         job,
         policy,
-        Analyses.of(SummedValues.plan(job)),
+        Analyses.of(AnalysisProgram.plan(job)),
         new SiteRows(job.analysis(), columns.values()));
   }
 
@@ -124,7 +124,7 @@ public final class SiteAnalysis<S> {
 
   UsedRows usedRows() {
     UsedRows used = UsedRows.of(job.analysis(), rows).in(job.dataset());
-    return SummedValues.plan(job).has(AnalysisFormat.V3) ? used.inFormat3() : used;
+    return AnalysisProgram.plan(job).has(AnalysisFormat.V3) ? used.inFormat3() : used;
   }
 
   /** Whether small counts at this site keep a figure out of the result. */
@@ -156,7 +156,7 @@ public final class SiteAnalysis<S> {
 
   /** The values that are uploaded for a round's state. */
   public synchronized long[] answer(SiteName name, int round, float[] weights) {
-    AnalysisPlan plan = SummedValues.plan(job);
+    AnalysisPlan plan = AnalysisProgram.plan(job);
     SumWriter sums = new SumWriter(analysis.words(round));
     try {
       AnalysisState state =

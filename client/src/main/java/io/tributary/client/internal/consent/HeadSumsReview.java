@@ -1,7 +1,7 @@
 package io.tributary.client.internal.consent;
 
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.program.Release;
 import java.util.List;
 import java.util.Locale;
 
@@ -9,13 +9,13 @@ import java.util.Locale;
 public final class HeadSumsReview {
   private HeadSumsReview() {}
 
-  public static List<String> sentences(JobSpec job) {
+  public static List<String> sentences(JobSpec job, Release sums) {
     return List.of(
         String.format(
             Locale.ROOT,
             "To solve the model's last layer, exact sums leave in each of up to %,d exchanges, with up to %,d bytes each. They are the number of records of each class, sums of the model's vectors of the records (their mean, spread, gradient and curvature), and those losses that this site's policy lets leave.",
-            Exchanges.most(job),
-            Exchanges.mostBytes(job)),
+            sums.maxCount(),
+            sums.maxBytes()),
         job.masksUpdates()
             ? "With secure aggregation, a coordinator that follows the protocol sees only the totals of at least %s sites."
                 .formatted(job.round().quorum())

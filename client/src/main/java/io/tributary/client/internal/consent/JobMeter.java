@@ -11,7 +11,7 @@ import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;
-import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.program.RoundProgram;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.wire.TaskId;
 import java.io.IOException;
@@ -59,7 +59,12 @@ public final class JobMeter {
       boolean sums = order.stage().isExchange();
       long updates = before.updates() + (order.id().kind() == TaskId.Kind.TRAIN && !sums ? 1 : 0);
       long exchanges = Objects.requireNonNullElse(before.exchanges(), 0L);
-      if (sums && exchanges >= Exchanges.most(order.terms().job())) {
+      if (sums
+          && exchanges
+              >= RoundProgram.of(order.terms().job())
+                  .release(order.step().payload())
+                  .orElseThrow()
+                  .maxCount()) {
         throw new TaskRefusedException(
             "the job has used up the " + exchanges + " exchanges that may solve its head",
             Outlook.LASTING.cause(null));

@@ -5,7 +5,6 @@ import io.tributary.client.internal.analysis.AnalysisPolicy;
 import io.tributary.common.algorithm.QFedAvg;
 import io.tributary.common.base.StatedTimes;
 import io.tributary.common.config.ConfigReader;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Statistics;
 import io.tributary.common.job.TaskJobs;
@@ -13,6 +12,8 @@ import io.tributary.common.job.internal.JobStudy;
 import io.tributary.common.masks.Members;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.Feature;
+import io.tributary.common.program.Release;
+import io.tributary.common.program.RoundProgram;
 import io.tributary.common.store.Sha256;
 import java.util.List;
 import java.util.Objects;
@@ -70,15 +71,9 @@ public final class PolicyChecks {
 
   private static Optional<String> objectionToTerms(SitePolicy policy, JobSpec job) {
     String why = null;
-    boolean trains = !job.asksStatistics() && job.analysis() == null;
+    boolean trains = RoundProgram.of(job).evaluation() == RoundProgram.Evaluation.VALIDATION;
     ExternalConfig external = job.model().external();
-    if (policy.jobs() != null
-        && !allows(
-            policy.jobs(),
-            job.name(),
-            Stream.of(job, StatedTimes.unmarked(job))
-                .map(each -> Sha256.hex(JobStudy.without(each).toJson()))
-                .toList())) {
+    if (isUnlisted(policy, job)) {
       why = "this site's policy.jobs has neither the job's name nor its digest";
     } else if (job.asksStatistics() && !givesStatistics(policy)) {
       why = NO_STATISTICS;
@@ -102,7 +97,9 @@ public final class PolicyChecks {
               .formatted(job.round().quorum(), policy.leastCohort());
     } else if (policy.maxEpsilon() != null
         && trains
-        && !(job.protectsRecords() && job.privacy().epsilon() <= policy.maxEpsilon())) {
+        && !(job.protectsRecords()
+            && RoundProgram.of(job).releases().stream().allMatch(each -> each.payload().hasNoise())
+            && job.privacy().epsilon() <= policy.maxEpsilon())) {
       why =
           "this site's policy.max-epsilon is %s: state privacy.protect: record, and no larger epsilon"
               .formatted(policy.maxEpsilon());
@@ -110,6 +107,23 @@ public final class PolicyChecks {
     return Optional.ofNullable(why)
         .or(() -> AnalysisPolicy.objection(policy, givesStatistics(policy), job))
         .or(() -> objectionToUpdates(policy, job, job.rounds()));
+  }
+
+  private static boolean isUnlisted(SitePolicy policy, JobSpec job) {
+    return policy.jobs() != null
+        && !allows(
+            policy.jobs(),
+            job.name(),
+            Stream.of(job, StatedTimes.unmarked(job))
+                .map(each -> Sha256.hex(JobStudy.without(each).toJson()))
+                .toList());
+  }
+
+  /**
+   * Whether the policy objects to what other defaults would change: the job's digest or its bytes.
+   */
+  public static boolean exceedsALimit(SitePolicy policy, JobSpec job) {
+    return isUnlisted(policy, job) || objectionToUpdates(policy, job, job.rounds()).isPresent();
   }
 
   /** Why this site will not make so many updates for one job, if so. */
@@ -123,8 +137,14 @@ public final class PolicyChecks {
       return Optional.empty();
     }
     long trailer = Members.mostTrailerBytes(job);
-    long bytes = Exchanges.areAllOf(job) ? 0 : updates * (job.updateBytes() + trailer);
-    long withSums = bytes + Exchanges.most(job) * (Exchanges.mostBytes(job) + trailer);
+    long bytes = 0;
+    long withSums = 0;
+    for (Release release : RoundProgram.of(job).releases()) {
+      boolean extra = release.payload().isExchange();
+      long total = (extra ? release.maxCount() : updates) * (release.maxBytes() + trailer);
+      bytes += extra ? 0 : total;
+      withSums += total;
+    }
     if (bytes > policy.maxBytes()) {
       return Optional.of(
           "%d updates have %d bytes but this site's policy.max-bytes is %d"

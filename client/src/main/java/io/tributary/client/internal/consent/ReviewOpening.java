@@ -5,10 +5,12 @@ import io.tributary.client.UpdateExplanation;
 import io.tributary.client.internal.analysis.AnalysisHistory;
 import io.tributary.client.internal.terms.MetricNames;
 import io.tributary.common.config.OneLine;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.DraftedSettings;
 import io.tributary.common.page.Sheet;
+import io.tributary.common.program.Payload;
+import io.tributary.common.program.Release;
+import io.tributary.common.program.RoundProgram;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -64,20 +66,23 @@ public final class ReviewOpening {
               + OneLine.of(String.join(", ", columns), Integer.MAX_VALUE)
               + ".");
     }
-    if (job.analysis() != null) {
-      sentences.addAll(ofAnalysis(job));
-    } else if (job.asksStatistics()) {
+    RoundProgram program = RoundProgram.of(job);
+    for (Release release : program.releases()) {
+      sentences.addAll(
+          switch (release.payload()) {
+            case UPDATE, NOISY_UPDATE -> ofUpdates(job, leaving);
+            case HEAD_SUMS -> HeadSumsReview.sentences(job, release);
+            case ANALYSIS_SUMS -> ofAnalysis(job);
+          });
+    }
+    if (program.evaluation() == RoundProgram.Evaluation.STATISTICS) {
       sentences.add(
           "Exact counts and sums of this site's data leave. The records themselves stay here.");
       sentences.add(
           "The coordinator sees this site's own numbers, without noise or secure aggregation.");
-    } else {
-      sentences.addAll(
-          job.rounds() == 0
-              ? List.of("The job only evaluates a model, so no model update leaves.")
-              : Exchanges.areAllOf(job) ? List.of() : ofUpdates(job, leaving));
-      if (Exchanges.areIn(job)) {
-        sentences.addAll(HeadSumsReview.sentences(job));
+    } else if (program.evaluation() == RoundProgram.Evaluation.VALIDATION) {
+      if (program.releases().isEmpty()) {
+        sentences.add("The job only evaluates a model, so no model update leaves.");
       }
       sentences.add(ofEvaluations(job, leaving));
       if (job.protectsRecords()) {
@@ -139,13 +144,16 @@ public final class ReviewOpening {
 
   /** The sums of a solved head in a few words; null if the job has none. */
   public static @Nullable String headSums(JobSpec job) {
-    return Exchanges.areIn(job)
-        ? String.format(
-            Locale.ROOT,
-            "exact counts of the classes and sums of the records' vectors, in up to %,d exchanges of up to %,d bytes",
-            Exchanges.most(job),
-            Exchanges.mostBytes(job))
-        : null;
+    return RoundProgram.of(job)
+        .release(Payload.HEAD_SUMS)
+        .map(
+            sums ->
+                String.format(
+                    Locale.ROOT,
+                    "exact counts of the classes and sums of the records' vectors, in up to %,d exchanges of up to %,d bytes",
+                    sums.maxCount(),
+                    sums.maxBytes()))
+        .orElse(null);
   }
 
   private static String ofEvaluations(JobSpec job, UpdateExplanation leaving) {

@@ -331,11 +331,11 @@ public final class SiteConsent {
 
   /** Why nothing is done for these very bytes now, if so. */
   public Optional<String> objection(byte[] json) {
-    return objection(json, /* asksSteward= */ true);
+    return objection(json, /* asksSteward= */ true).map(Answer::reason);
   }
 
   /** The same for a job that may still change, which the steward should not see yet. */
-  public Optional<String> objection(byte[] json, boolean asksSteward) {
+  public Optional<Answer> objection(byte[] json, boolean asksSteward) {
     if (!isAsked()) {
       return Optional.empty();
     }
@@ -344,18 +344,16 @@ public final class SiteConsent {
       JobSpec job = read(digest, json);
       Optional<String> objection = examiner.objection(job);
       if (objection.isPresent()) {
-        return objection;
+        return objection.map(why -> new Answer(Verdict.VERDICT_REFUSES, why));
       }
       if (asksSteward) {
         askSteward(job, digest, json, "");
       }
-      return Optional.of(permission(job, digest, false))
-          .filter(answer -> !answer.agrees())
-          .map(Answer::reason);
+      return Optional.of(permission(job, digest, false)).filter(answer -> !answer.agrees());
     } catch (UserErrorException | IllegalArgumentException | ArithmeticException e) {
-      return Optional.of(OneLine.of(e));
+      return Optional.of(new Answer(Verdict.VERDICT_REFUSES, OneLine.of(e)));
     } catch (IOException e) {
-      return Optional.of(notKept(e));
+      return Optional.of(new Answer(Verdict.VERDICT_REFUSES, notKept(e)));
     }
   }
 

@@ -13,11 +13,11 @@ import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.MaskKey;
 import io.tributary.common.masks.MaskedRound;
 import io.tributary.common.masks.Members;
+import io.tributary.common.program.RoundProgram;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.receipts.LogFile;
 import io.tributary.common.receipts.StatementBodies;
@@ -122,7 +122,7 @@ public final class SiteMasks {
     JobSpec job = order.terms().job();
     boolean trains = order.id().kind() == TaskId.Kind.TRAIN;
     try {
-      if (log.isPresent() && log.get().next(id) > Exchanges.lastSequence(job)) {
+      if (log.isPresent() && log.get().next(id) > RoundProgram.of(job).maxSequence()) {
         ended(id);
         require(!trains, "the log has all rounds of this run");
         return order;
@@ -135,7 +135,7 @@ public final class SiteMasks {
         crash.reached(CrashMoment.KEY_MADE);
       }
       Run run = find(id).orElseThrow();
-      run.rounds = Exchanges.lastSequence(job);
+      run.rounds = RoundProgram.of(job).maxSequence();
       heardOf(id);
       if (!trains) {
         return order;
@@ -271,7 +271,7 @@ public final class SiteMasks {
     require(
         job.masksUpdates()
             && task.round() >= 1
-            && task.round() <= Exchanges.lastSequence(job)
+            && task.round() <= RoundProgram.of(job).maxSequence()
             && request.getBaseDigest().size() == Digest.BYTES,
         "the request is of no masked round");
     Digest base = Digest.of(request.getBaseDigest().toByteArray());
@@ -290,7 +290,7 @@ public final class SiteMasks {
     if (!Members.read(request.getCommittee().toByteString()).rows().contains(run.own)) {
       return withoutKey();
     }
-    run.rounds = Exchanges.lastSequence(job);
+    run.rounds = RoundProgram.of(job).maxSequence();
     heardOf(id);
     Members members = committee(id, run, request.getCommittee(), job, jobDigest);
     MaskedRound round = new MaskedRound(id, task.round(), base, jobDigest, members);
@@ -355,7 +355,7 @@ public final class SiteMasks {
   private static ChunkSet lacking(Run run, List<Contribution> set, JobSpec job)
       throws StatementException {
     require(
-        set.size() >= job.round().quorum() && set.size() <= Exchanges.mostSites(job),
+        set.size() >= job.round().quorum() && set.size() <= RoundProgram.of(job).maxSites(),
         "the set has %d updates, but quorum and cohort are %d and %d"
             .formatted(set.size(), job.round().quorum(), job.round().cohort()));
     ChunkSet lacking = ChunkSet.all(set.size());

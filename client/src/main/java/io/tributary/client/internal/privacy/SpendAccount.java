@@ -24,6 +24,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.DraftedSettings;
 import io.tributary.common.privacy.Accountant;
+import io.tributary.common.program.RoundProgram;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.store.HomeLock;
 import io.tributary.common.wire.Digest;
@@ -292,7 +293,8 @@ public final class SpendAccount {
 
   /** Whether a job is this account's matter: all are at a site with a budget. */
   public boolean governs(JobSpec job) {
-    return (budgets.covering(job) != null && !job.asksStatistics() && job.analysis() == null)
+    return (budgets.covering(job) != null
+            && RoundProgram.of(job).evaluation() == RoundProgram.Evaluation.VALIDATION)
         || job.protectsRecords(); // of those, the policy decides
   }
 

@@ -9,7 +9,6 @@ import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.internal.terms.ReadyUpdate;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.train.TrainingTask;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.FloatFile;
@@ -198,7 +197,7 @@ public final class MemoryStorage implements ClientStorage {
         new Bytes(
             Math.toIntExact(
                 (order.stage().isExchange()
-                        ? Exchanges.bytes(order.terms().job(), order.stage().isCensus())
+                        ? order.step().bytes()
                         : order.terms().job().updateBytes())
                     + (order.masking() == null ? 0 : order.masking().members().trailerBytes())));
     content.writeTo(out);

@@ -45,7 +45,6 @@ import io.tributary.common.wire.ClientMessages;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.ProtocolException;
-import io.tributary.common.wire.SiteCheck;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireConnection;
 import io.tributary.common.wire.v1.BaseOffer;
@@ -470,12 +469,9 @@ public final class ClientTasks {
   /** Answers whether this site could take part in a job; the task at hand goes on. */
   public void check(CheckRequest request) {
     connection.send(
-        ClientMessages.checked(
-            request.getId(),
-            consent
-                .objection(request.getJobJson().toByteArray(), !request.getTentative())
-                .map(why -> new SiteCheck(null, why))
-                .orElseGet(() -> admission.check(request.getJobJson().toByteArray()))));
+        admission.answer(
+            request,
+            consent.objection(request.getJobJson().toByteArray(), !request.getTentative())));
   }
 
   // ---- the offer and its model ----

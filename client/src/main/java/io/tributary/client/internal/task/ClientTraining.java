@@ -5,6 +5,7 @@ import io.tributary.client.internal.analysis.AnalysisHistory;
 import io.tributary.client.internal.analysis.OpenAnalyses;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.home.ModelDownload;
+import io.tributary.client.internal.home.Outbox;
 import io.tributary.client.internal.home.RowSample;
 import io.tributary.client.internal.home.SpendFile;
 import io.tributary.client.internal.home.StoredResults;
@@ -38,6 +39,9 @@ import io.tributary.common.job.TaskJobs;
 import io.tributary.common.masks.MaskedRound;
 import io.tributary.common.masks.SummedValues;
 import io.tributary.common.model.TableConfig;
+import io.tributary.common.program.Payload;
+import io.tributary.common.program.RoundProgram;
+import io.tributary.common.program.SolvingProgram;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.store.DurableFiles;
@@ -52,6 +56,7 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.concurrent.ConcurrentHashMap;
@@ -68,7 +73,7 @@ import org.slf4j.LoggerFactory;
  * evaluation out.
  *
  * <pre>
- *   model ──► LocalRound (LocalTrainer, UpdateTerms) ──► ClientStorage
+ *   the stored answer, or:  compute ─► clip, add noise ─► mask ─► charge and store
  * </pre>
  *
  * <p>If any step throws, no file is left and nothing leaves. An update that is in the outbox is
@@ -103,51 +108,126 @@ public final class ClientTraining {
     this.crash = crash;
   }
 
-  /** Trains, and puts what may leave into the outbox. */
+  /**
+   * A task's result, before it is masked and stored.
+   *
+   * @param order with the weight that the site claims
+   * @param charge pays for a noisy result; null for an exact one
+   */
+  private record Answer(
+      TaskOrder order,
+      DurableFiles.Content content,
+      Map<String, Double> metrics,
+      Outbox.Charge charge) {}
+
+  /** Does a step's work, and puts what may leave into the outbox. */
   public ReadyUpdate train(TaskOrder order, ModelDownload model, TaskControl control)
       throws IOException {
-    UpdateTerms terms = order.terms();
+    Payload payload = order.step().payload();
     // The coordinator hears at once that work has begun, not with the first step that is done.
     control.progress(
-        0, order.stage().isExchange() ? 0 : terms.plan().steps() * terms.job().passes());
-    if (terms.job().analysis() != null) {
-      float[] state = weights(model);
-      long[] values = analyses.of(order).answer(site, order.id().round(), state);
-      control.progress(1, 1);
-      return sum(order, state, values);
+        0, payload.isExchange() ? 0 : order.terms().plan().steps() * order.terms().job().passes());
+    if (!payload.hasNoise()) {
+      return answer(order, payload, model, control);
     }
-    if (order.masking() != null) {
+    synchronized (this) { // two attempts at one round must not both draw noise
+      try {
+        return answer(order, payload, model, control);
+      } catch (UserErrorException e) {
+        throw new TaskRefusedException(
+            e.getMessage(), TaskAdmission.isByBudget(e) ? Outlook.LASTING.cause(e) : e);
+      }
+    }
+  }
+
+  private ReadyUpdate answer(
+      TaskOrder order, Payload payload, ModelDownload model, TaskControl control)
+      throws IOException {
+    boolean guardsRepeats = payload != Payload.ANALYSIS_SUMS; // analyses have their own history
+    if (guardsRepeats && order.masking() != null) {
       storage.keepSumTerms(order, () -> rows(order));
     }
-    if (terms.privacy() != null) {
-      return trainOnce(order, model, control);
+    // Noise is never the same twice, so a noisy answer is computed and charged once.
+    Optional<ReadyUpdate> stored =
+        payload.hasNoise() ? storage.again(site, order) : Optional.empty();
+    if (stored.isPresent()) {
+      return stored.get();
     }
     float[] weights = weights(model);
-    requireNoRepeat(order, weights);
-    if (order.stage().isExchange()) {
-      return sum(order, weights, headSums(order, weights, control));
+    if (guardsRepeats && !payload.hasNoise()) {
+      requireNoRepeat(order, weights);
+    }
+    if (payload == Payload.UPDATE) {
+      keepScaling(order);
+      Optional<ReadyUpdate> ticket =
+          storage.ticket(
+              order,
+              () -> new TrainingTask(order.terms().job(), order.stage().round(), site, weights));
+      if (ticket.isPresent()) {
+        return ticket.get();
+      }
     }
     MaskedRound masks = order.masking() == null ? null : masks(order, weights);
-    keepScaling(order);
-    Optional<ReadyUpdate> ticket =
-        storage.ticket(
-            order, () -> new TrainingTask(terms.job(), order.stage().round(), site, weights));
-    if (ticket.isPresent()) {
-      return ticket.get();
-    }
-    TrainedUpdate made = storedOrTrained(order, weights, control);
+    Answer answer =
+        switch (payload) {
+          case UPDATE -> update(order, masks, weights, control);
+          case NOISY_UPDATE -> noisyUpdate(order, masks, weights, control);
+          case HEAD_SUMS -> sums(order, masks, headSums(order, weights, control));
+          case ANALYSIS_SUMS -> sums(order, masks, analysisSums(order, weights, control));
+        };
     control.checkNotCancelled();
     crash.reached(CrashMoment.UPDATE_TRAINED);
-    Map<String, Double> metrics = new LinkedHashMap<>(made.metrics());
-    metrics.keySet().removeIf(name -> !PolicyChecks.lets(datasets.policyFor(terms.job()), name));
-    TaskOrder counted = order.trainedOn(made.examples());
+    TaskOrder sent = within(masks, answer.order());
     ReadyUpdate ready =
-        storage.put(
-            within(masks, counted),
-            content(counted, masks, made.values(), made.note()),
-            order.oldMetrics() ? TaskJobs.oldMetrics(metrics) : metrics);
+        payload.hasNoise()
+            ? storage.putPrivate(
+                site, sent, answer.content(), Objects.requireNonNull(answer.charge()))
+            : storage.put(sent, answer.content(), answer.metrics());
     crash.reached(CrashMoment.OUTBOX_WRITTEN);
     return ready;
+  }
+
+  private Answer update(TaskOrder order, MaskedRound masks, float[] weights, TaskControl control)
+      throws IOException {
+    TrainedUpdate made = storedOrTrained(order, weights, control);
+    Map<String, Double> metrics = new LinkedHashMap<>(made.metrics());
+    metrics
+        .keySet()
+        .removeIf(name -> !PolicyChecks.lets(datasets.policyFor(order.terms().job()), name));
+    TaskOrder counted = order.trainedOn(made.examples());
+    return new Answer(
+        counted,
+        content(counted, masks, made.values(), made.note()),
+        order.oldMetrics() ? TaskJobs.oldMetrics(metrics) : metrics,
+        null);
+  }
+
+  private Answer noisyUpdate(
+      TaskOrder order, MaskedRound masks, float[] weights, TaskControl control) throws IOException {
+    SpendAccount account = storage.account(site);
+    PrivateTerms terms = order.terms().privacy();
+    JobSpec job = terms.job();
+    int steps = job.local().steps();
+    double rate = job.local().learningRate(order.stage().round(), job.rounds());
+    double sigma = account.noise(order.id(), terms);
+    int[][] records = terms.split().training();
+    float[] delta =
+        privately(
+            order,
+            weights,
+            records,
+            task -> task.train(rate, sigma, done -> control.progress(done, steps)));
+    float[] values = order.terms().prepare(new LocalUpdate(delta, records.length, Map.of()));
+    return new Answer(
+        order,
+        content(order, masks, values, OptionalDouble.empty()),
+        Map.of(),
+        update -> {
+          account.charge(
+              SpendFile.Line.train(
+                  order.id(), sigma, terms.rate(), steps, update.manifest().digest()));
+          crash.reached(CrashMoment.SPEND_RECORDED);
+        });
   }
 
   private TrainedUpdate storedOrTrained(TaskOrder order, float[] weights, TaskControl control)
@@ -206,20 +286,24 @@ public final class ClientTraining {
     if (!PolicyChecks.lets(datasets.policyFor(job), MetricNames.LOSS)) {
       sums.withholdValidation();
     }
-    return Arrays.copyOf(Exchanges.format(job).split(sums.words()), Exchanges.values(job, census));
+    return Arrays.copyOf(
+        new SolvingProgram(job).format().split(sums.words()),
+        order.step().summed().orElseThrow().count());
   }
 
-  /** Puts the sums of an analysis or of an exchange into the outbox. */
-  private ReadyUpdate sum(TaskOrder order, float[] state, long[] values) throws IOException {
-    MaskedRound masks = order.masking() == null ? null : masks(order, state);
-    crash.reached(CrashMoment.UPDATE_TRAINED);
-    ReadyUpdate ready =
-        storage.put(
-            within(masks, order),
-            out -> writeSummed(order, masks, LongStream.of(values).iterator()::nextLong, out),
-            Map.of());
-    crash.reached(CrashMoment.OUTBOX_WRITTEN);
-    return ready;
+  private long[] analysisSums(TaskOrder order, float[] state, TaskControl control)
+      throws IOException {
+    long[] values = analyses.of(order).answer(site, order.id().round(), state);
+    control.progress(1, 1);
+    return values;
+  }
+
+  private Answer sums(TaskOrder order, MaskedRound masks, long[] values) {
+    return new Answer(
+        order,
+        out -> writeSummed(order, masks, LongStream.of(values).iterator()::nextLong, out),
+        Map.of(),
+        null);
   }
 
   /** Null unless the site has data sets to tell apart. */
@@ -312,7 +396,7 @@ public final class ClientTraining {
       TaskOrder order, MaskedRound masks, LongSupplier counted, OutputStream out)
       throws IOException {
     JobSpec job = order.terms().job();
-    SummedValues values = SummedValues.of(job, order.stage());
+    SummedValues values = order.step().summed().orElseThrow();
     try {
       if (masks == null && (storage.isSimulated() || !job.masksUpdates())) {
         MaskedRound.leaveOut(counted, values.count(), out);
@@ -338,13 +422,14 @@ public final class ClientTraining {
   public LocalEvaluation evaluate(TaskOrder order, ModelDownload model, TaskControl control)
       throws IOException {
     UpdateTerms terms = order.terms();
-    if (terms.job().analysis() != null) { // its round 0 only asks whether the site takes part
+    RoundProgram.Evaluation asked = RoundProgram.of(terms.job()).evaluation();
+    if (asked == RoundProgram.Evaluation.ROLL_CALL) {
       control.progress(0, 0);
       var unusedOrRefused = analyses.of(order);
-      return new LocalEvaluation(0, 1);
+      return new LocalEvaluation(0, 1); // on the wire, any report means yes
     }
     if (!PolicyChecks.lets(datasets.policyFor(terms.job()), MetricNames.LOSS)
-        && !terms.job().asksStatistics()) {
+        && asked == RoundProgram.Evaluation.VALIDATION) {
       throw new TaskRefusedException(
           "this site's policy.metrics lets no " + MetricNames.LOSS + " leave");
     }
@@ -396,56 +481,6 @@ public final class ClientTraining {
             evaluation.statistics());
   }
 
-  /**
-   * Noise is never the same twice: a round's update is trained and charged once, and then only sent
-   * again.
-   */
-  private synchronized ReadyUpdate trainOnce(
-      TaskOrder order, ModelDownload model, TaskControl control) throws IOException {
-    Optional<ReadyUpdate> kept = storage.again(site, order);
-    if (kept.isPresent()) {
-      return kept.get();
-    }
-    SpendAccount account = storage.account(site);
-    PrivateTerms terms = order.terms().privacy();
-    JobSpec job = terms.job();
-    int steps = job.local().steps();
-    MaskedRound masks = order.masking() == null ? null : masks(order, weights(model));
-    try {
-      double sigma = account.noise(order.id(), terms);
-      float[] delta =
-          privately(
-              order,
-              model,
-              terms.split().training(),
-              task ->
-                  task.train(
-                      job.local().learningRate(order.id().round(), job.rounds()),
-                      sigma,
-                      done -> control.progress(done, steps)));
-      float[] values =
-          order.terms().prepare(new LocalUpdate(delta, terms.split().training().length, Map.of()));
-      control.checkNotCancelled();
-      crash.reached(CrashMoment.UPDATE_TRAINED);
-      ReadyUpdate ready =
-          storage.putPrivate(
-              site,
-              within(masks, order),
-              content(order, masks, values, OptionalDouble.empty()),
-              update -> {
-                account.charge(
-                    SpendFile.Line.train(
-                        order.id(), sigma, terms.rate(), steps, update.manifest().digest()));
-                crash.reached(CrashMoment.SPEND_RECORDED);
-              });
-      crash.reached(CrashMoment.OUTBOX_WRITTEN);
-      return ready;
-    } catch (UserErrorException e) {
-      throw new TaskRefusedException(
-          e.getMessage(), TaskAdmission.isByBudget(e) ? Outlook.LASTING.cause(e) : e);
-    }
-  }
-
   private synchronized LocalEvaluation evaluateOnce(
       TaskOrder order, ModelDownload model, TaskControl control) throws IOException {
     SpendAccount account = storage.account(site);
@@ -457,7 +492,7 @@ public final class ClientTraining {
         long sum =
             privately(
                 order,
-                model,
+                weights(model),
                 records,
                 task -> task.evaluate(sigma, done -> control.progress(done, records.length)));
         line = SpendFile.Line.judge(order.id(), sigma, order.model().digest(), records.length, sum);
@@ -471,8 +506,7 @@ public final class ClientTraining {
   }
 
   private static <R> R privately(
-      TaskOrder order, ModelDownload model, int[][] records, Function<PrivateSteps, R> work)
-      throws IOException {
+      TaskOrder order, float[] weights, int[][] records, Function<PrivateSteps, R> work) {
     AtomicReference<R> result = new AtomicReference<>();
     AtomicInteger failures = new AtomicInteger();
     order
@@ -481,7 +515,7 @@ public final class ClientTraining {
         .data()
         .model()
         .with(
-            weights(model),
+            weights,
             byRecord ->
                 result.set(
                     work.apply(

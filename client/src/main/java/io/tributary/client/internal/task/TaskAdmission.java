@@ -11,6 +11,7 @@ import io.tributary.client.internal.analysis.SiteAnalysis;
 import io.tributary.client.internal.consent.JobExaminer;
 import io.tributary.client.internal.consent.JobExaminer.Finding;
 import io.tributary.client.internal.consent.PolicyChecks;
+import io.tributary.client.internal.consent.SiteConsent;
 import io.tributary.client.internal.home.StoredResults;
 import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.internal.storage.ClientStorage;
@@ -30,16 +31,21 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.TaskJobs;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.program.RoundProgram;
+import io.tributary.common.wire.ClientMessages;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.common.wire.TaskId;
+import io.tributary.common.wire.v1.CheckRequest;
+import io.tributary.common.wire.v1.Envelope;
+import io.tributary.common.wire.v1.Obstacle;
+import io.tributary.common.wire.v1.Verdict;
 import io.tributary.training.finetune.MemoryNeed;
 import java.io.IOException;
 import java.time.Clock;
@@ -217,7 +223,7 @@ public final class TaskAdmission implements JobExaminer {
       throw new TaskRefusedException(
           "the coordinator has signed two histories of this run: see this site's log");
     }
-    if (id.round() < (trains ? 1 : 0) || id.round() > Exchanges.lastSequence(job)) {
+    if (id.round() < (trains ? 1 : 0) || id.round() > RoundProgram.of(job).maxSequence()) {
       throw new TaskRefusedException(
           "round is " + id.round() + " but the job has rounds 1 to " + job.rounds());
     }
@@ -268,21 +274,43 @@ public final class TaskAdmission implements JobExaminer {
     }
   }
 
-  /** Says whether this site would train a job, by the rules by which it takes a task. */
-  SiteCheck check(byte[] jobJson) {
+  /**
+   * Says whether this site would train a job, by the rules by which it takes a task.
+   *
+   * @param objection of its steward, its quiet hours or its file, which spares reading the data
+   */
+  Envelope answer(CheckRequest request, Optional<SiteConsent.Answer> objection) {
+    byte[] jobJson = request.getJobJson().toByteArray();
     try {
       JobSpec job = JobSpec.fromJson(jobJson);
+      Obstacle obstacle =
+          PolicyChecks.exceedsALimit(datasets.policyFor(job), job)
+              ? Obstacle.OBSTACLE_LIMIT
+              : Obstacle.OBSTACLE_OTHER;
+      if (objection.isPresent()) {
+        return ClientMessages.checked(
+            request.getId(),
+            new SiteCheck(null, objection.get().reason()),
+            objection.get().verdict() == Verdict.VERDICT_REFUSES
+                ? obstacle
+                : Obstacle.OBSTACLE_PASSING);
+      }
       // A trainer cannot tell a check of its records from a task, and would keep them for the next
       // check.
       boolean reloads = account.governs(job) && !begun.containsValue(Digest.sha256(jobJson));
-      SiteCheck check = checked(null, job, reloads).check();
+      Checked checked = checked(null, job, reloads);
+      SiteCheck check = checked.check();
       LOG.info(
           "job={} the coordinator asks whether this site could take part: {}",
           job.name(),
           check.refusal() == null ? "yes" : OneLine.of("no, " + check.refusal()));
-      return check;
-    } catch (UserErrorException | IllegalArgumentException | ArithmeticException e) {
-      return new SiteCheck(null, OneLine.of(e)); // of the job alone
+      return ClientMessages.checked(
+          request.getId(), check, checked.tooManySteps() ? Obstacle.OBSTACLE_LIMIT : obstacle);
+    } catch (UserErrorException
+        | IllegalArgumentException
+        | ArithmeticException e) { // of the job alone
+      return ClientMessages.checked(
+          request.getId(), new SiteCheck(null, OneLine.of(e)), Obstacle.OBSTACLE_OTHER);
     }
   }
 
@@ -324,9 +352,12 @@ public final class TaskAdmission implements JobExaminer {
   }
 
   /** The answer to {@code job check}, with what it means for a run. */
-  private record Checked(SiteCheck check, Kind kind) {
+  private record Checked(SiteCheck check, Kind kind, boolean tooManySteps) {
     static Checked refused(RuntimeException refusal, Kind otherwise) {
-      return new Checked(new SiteCheck(null, refusal.getMessage()), kindOf(refusal, otherwise));
+      return new Checked(
+          new SiteCheck(null, refusal.getMessage()),
+          kindOf(refusal, otherwise),
+          Outlook.TOO_MANY_STEPS.isThatOf(refusal));
     }
 
     /** A passing trouble is left to the tasks, which are tried again. */
@@ -446,7 +477,7 @@ public final class TaskAdmission implements JobExaminer {
                           plan ->
                               PolicyChecks.objectionToSteps(policy, plan.steps() * job.passes())
                                   .filter(any -> stepsKnown)
-                                  .ifPresent(TaskAdmission::refuseFor)));
+                                  .ifPresent(TaskAdmission::refuseSteps)));
       // Two counts that differ by one tell of one person.
       SiteCheck told =
           PolicyChecks.givesStatistics(policy)
@@ -454,7 +485,7 @@ public final class TaskAdmission implements JobExaminer {
               : new SiteCheck(
                   null, found.missingColumns(), Map.of(), found.otherUnits(), found.refusal());
       Kind unfit = found.missingColumns().isEmpty() ? Kind.UNFIT_RECORDS : Kind.UNFIT;
-      return new Checked(told, found.refusal() == null ? Kind.FITS : unfit);
+      return new Checked(told, found.refusal() == null ? Kind.FITS : unfit, false);
     } catch (TaskRefusedException e) {
       return Checked.refused(e, Kind.UNFIT_RECORDS);
     }
@@ -469,7 +500,7 @@ public final class TaskAdmission implements JobExaminer {
     PrivateTerms terms =
         account.terms(job.rounds() == 0 ? job : TrainingChoices.chosen(training, job), data);
     PolicyChecks.objectionToSteps(policy, terms.job().local().steps())
-        .ifPresent(TaskAdmission::refuseFor);
+        .ifPresent(TaskAdmission::refuseSteps);
     return terms;
   }
 
@@ -505,14 +536,15 @@ public final class TaskAdmission implements JobExaminer {
           new SiteCheck(
               (long) data.records().count(), data.missingColumns(), Map.of(), List.of(), null);
       account.check(run, roundsBehind, privateTerms(job, policy, training, () -> data, account));
-      return new Checked(check, Kind.FITS);
+      return new Checked(check, Kind.FITS, false);
     } catch (TaskRefusedException | UserErrorException e) {
       // Once the records are counted, a refusal may tell their number.
       boolean tellsCount =
           check.usableRows() != null && check.missingColumns().isEmpty() && !isByBudget(e);
       return new Checked(
           Kinds.with(check, "refusal", e.getMessage()),
-          Checked.kindOf(e, tellsCount ? Kind.UNFIT_RECORDS : Kind.UNFIT));
+          Checked.kindOf(e, tellsCount ? Kind.UNFIT_RECORDS : Kind.UNFIT),
+          Outlook.TOO_MANY_STEPS.isThatOf(e));
     }
   }
 
@@ -546,5 +578,9 @@ public final class TaskAdmission implements JobExaminer {
 
   private static void refuseFor(String reason) {
     throw new TaskRefusedException(reason);
+  }
+
+  private static void refuseSteps(String reason) {
+    throw new TaskRefusedException(reason, Outlook.TOO_MANY_STEPS.cause(null));
   }
 }

@@ -6,6 +6,8 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.program.RoundProgram;
+import io.tributary.common.program.RoundStep;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.TaskId;
@@ -70,5 +72,10 @@ public record TaskOrder(
   public TaskOrder trainedOn(long examples) {
     return new TaskOrder(
         id, jobDigest, model, terms.trainedOn(examples), masking, context, oldMetrics, stage);
+  }
+
+  /** Returns the step of a training task. */
+  public RoundStep step() {
+    return RoundProgram.of(terms.job()).step(id.round(), stage);
   }
 }

@@ -5,10 +5,10 @@ import io.tributary.client.train.LocalUpdate;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.algorithm.Algorithm;
 import io.tributary.common.algorithm.UpdateRefusedException;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.TaskJobs;
 import io.tributary.common.masks.Members;
+import io.tributary.common.program.RoundProgram;
 import io.tributary.common.tensor.TensorSpec;
 import io.tributary.common.wire.WireLimits;
 import java.util.ArrayList;
@@ -49,8 +49,7 @@ public record UpdateTerms(JobSpec job, LocalPlan plan, int chunkBytes, PrivateTe
     this(
         job,
         plan,
-        limits.chunkBytesFor(
-            Math.max(job.updateBytes(), Exchanges.mostBytes(job)) + Members.mostTrailerBytes(job)),
+        limits.chunkBytesFor(RoundProgram.of(job).maxUploadBytes() + Members.mostTrailerBytes(job)),
         null);
   }
 

@@ -12,7 +12,7 @@ import io.tributary.common.analysis.SumWriter;
 import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.analysis.result.BoostedTrees;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.masks.SummedValues;
+import io.tributary.common.program.AnalysisProgram;
 import io.tributary.common.random.CounterRandom;
 import java.io.IOException;
 import java.util.Arrays;
@@ -35,7 +35,7 @@ class BoostingTest {
       List.of("y", "{name: y, values: [a, b]}", "{name: y, values: [a, b, c]}");
 
   private static AnalysisPlan plan(String keys) {
-    return SummedValues.plan(
+    return AnalysisProgram.plan(
         JobSpec.fromJson(
             JobSpec.fromYaml(
                     "{name: j, round: {cohort: 1}, analysis: {method: trees, " + keys + "}}")

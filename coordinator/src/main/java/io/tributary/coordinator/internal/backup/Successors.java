@@ -8,7 +8,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.history.DpSgd;
 import io.tributary.common.history.ModelHistory;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.masks.SummedValues;
+import io.tributary.common.program.AnalysisProgram;
 import io.tributary.common.receipts.Pseudonyms;
 import io.tributary.common.store.Sha256;
 import io.tributary.coordinator.internal.views.JobHistories;
@@ -153,10 +153,10 @@ public final class Successors {
           JobState.PAUSED,
           "no site has shown how much epsilon job %s spent after the backup: compare `tributary client budget` at its sites, and then run `tributary job resume %s`"
               .formatted(before.name(), spec.name()));
-    } else if (before.state() == JobState.PAUSED) {
+    } else if (before.state().isPaused()) {
       ledger.setJobState(
           runId,
-          JobState.PAUSED,
+          before.state(),
           before
               .reason()
               .replaceFirst(
@@ -194,7 +194,7 @@ public final class Successors {
       keys.put("rounds", job.spec().rounds() - releasedRounds(job));
       keys.withObjectProperty("privacy").put("epsilon", epsilonLeft(job));
     }
-    JobSpec whole = SummedValues.inNewestFormat(read(keys.put("name", name)));
+    JobSpec whole = AnalysisProgram.inNewestFormat(read(keys.put("name", name)));
     ModelRow head = ledger.head(job.runId()).orElse(null);
     int done = JobRounds.done(ledger, job);
     if (head == null
@@ -209,7 +209,7 @@ public final class Successors {
     }
     keys.withObjectProperty("model").put("initial-weights", head.digest());
     try {
-      JobSpec rest = SummedValues.inNewestFormat(read(keys));
+      JobSpec rest = AnalysisProgram.inNewestFormat(read(keys));
       ImportedModels.of(home).require(rest);
       return rest;
     } catch (UserErrorException e) {

@@ -52,7 +52,7 @@ public final class UnconfirmedJobs {
     for (JobRow job : ledger.jobs(JobState.LIVE, Integer.MAX_VALUE)) {
       if (Files.exists(mark(job))) {
         held.add(job.runId());
-        if (job.state() != JobState.PAUSED) {
+        if (!job.state().isPaused()) {
           List<String> sites = witnesses(job);
           String reason =
               "restored from a backup: it goes on when %s has connected and confirmed the backup, or by `tributary job resume`"

@@ -1,10 +1,11 @@
 package io.tributary.coordinator.internal.scheduling;
 
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.exchange.Exchanges;
-import io.tributary.common.exchange.HeadState;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.Members;
+import io.tributary.common.program.Payload;
+import io.tributary.common.program.Release;
+import io.tributary.common.program.RoundProgram;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.wire.WireLimits;
@@ -57,9 +58,11 @@ final class JobFit {
                   + " round.cohort or round.over-selection")
               .formatted(sites, most));
     }
-    long stateBytes = HeadState.values(job) * Float.BYTES;
+    long stateBytes = RoundProgram.of(job).stateValues() * Float.BYTES;
+    long sumBytes =
+        RoundProgram.of(job).release(Payload.HEAD_SUMS).map(Release::maxBytes).orElse(0L);
     double diskBytes =
-        (double) Math.max(updateBytes, Exchanges.mostBytes(job)) * sites
+        (double) Math.max(updateBytes, sumBytes) * sites
             + (double) modelBytes * MODELS_ON_DISK
             + (double) stateBytes * STATES_ON_DISK;
     if (diskBytes > usableDiskBytes) {

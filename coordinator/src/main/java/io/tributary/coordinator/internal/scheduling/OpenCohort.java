@@ -3,7 +3,6 @@ package io.tributary.coordinator.internal.scheduling;
 import io.tributary.common.base.Submission;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.RoundRules;
-import io.tributary.common.wire.SiteCheck;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -43,7 +42,8 @@ final class OpenCohort {
    * @param poll asks the connected sites whether they could take a job
    */
   CompletableFuture<JobSpec> settle(
-      JobSpec submitted, Function<JobSpec, CompletableFuture<SortedMap<String, SiteCheck>>> poll) {
+      JobSpec submitted,
+      Function<JobSpec, CompletableFuture<SortedMap<String, Willingness>>> poll) {
     JobSpec draft = draft(submitted);
     // A site may pin the digest of the submitted text, or of the one for just the connected sites,
     // which releases up to d3dfaffe made of the same file.
@@ -65,8 +65,8 @@ final class OpenCohort {
   private CompletableFuture<JobSpec> preferred(
       List<JobSpec> others,
       JobSpec draft,
-      Map<String, SiteCheck> answers,
-      Function<JobSpec, CompletableFuture<SortedMap<String, SiteCheck>>> poll) {
+      Map<String, Willingness> answers,
+      Function<JobSpec, CompletableFuture<SortedMap<String, Willingness>>> poll) {
     if (others.isEmpty() || willing(answers) == answers.size()) {
       return lowered(draft, answers, poll);
     }
@@ -79,15 +79,15 @@ final class OpenCohort {
                     : preferred(others.subList(1, others.size()), draft, answers, poll));
   }
 
-  static int willing(Map<String, SiteCheck> answers) {
-    return (int) answers.values().stream().filter(OpenCohort::mayAccept).count();
+  static int willing(Map<String, Willingness> answers) {
+    return (int) answers.values().stream().filter(Willingness::mayAccept).count();
   }
 
   /** Fits an open quorum to the sites that may accept the draft. */
   private CompletableFuture<JobSpec> lowered(
       JobSpec draft,
-      Map<String, SiteCheck> answers,
-      Function<JobSpec, CompletableFuture<SortedMap<String, SiteCheck>>> poll) {
+      Map<String, Willingness> answers,
+      Function<JobSpec, CompletableFuture<SortedMap<String, Willingness>>> poll) {
     int willing = willing(answers);
     JobSpec lower = fitted(draft, willing);
     if (willing + away == 0 || lower.round().quorum() >= draft.round().quorum()) {
@@ -112,22 +112,14 @@ final class OpenCohort {
     return Submission.withCohort(job, cohort, Math.min(cohort, quorum));
   }
 
-  private static boolean losesASite(Map<String, SiteCheck> before, Map<String, SiteCheck> after) {
+  private static boolean losesASite(
+      Map<String, Willingness> before, Map<String, Willingness> after) {
     return before.entrySet().stream()
         .anyMatch(
             site -> {
-              SiteCheck now = after.getOrDefault(site.getKey(), site.getValue());
-              return (site.getValue().refusal() == null && now.refusal() != null)
-                  || (mayAccept(site.getValue()) && !mayAccept(now));
+              Willingness now = after.getOrDefault(site.getKey(), site.getValue());
+              return (site.getValue() == Willingness.ACCEPTS && now != Willingness.ACCEPTS)
+                  || (site.getValue().mayAccept() && !now.mayAccept());
             });
-  }
-
-  /** A check's answer has no verdict, so a postponement is known by the words of all releases. */
-  private static boolean mayAccept(SiteCheck answer) {
-    String why = answer.refusal();
-    return why == null
-        || why.startsWith("its steward has not decided")
-        || why.startsWith("quiet hours")
-        || why.startsWith("no answer within");
   }
 }

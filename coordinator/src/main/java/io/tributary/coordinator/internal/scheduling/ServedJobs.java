@@ -14,7 +14,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.TaskJobs;
 import io.tributary.common.job.internal.ShownState;
-import io.tributary.common.masks.SummedValues;
+import io.tributary.common.program.AnalysisProgram;
 import io.tributary.common.receipts.Pseudonyms;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.tls.SiteName;
@@ -257,11 +257,11 @@ public final class ServedJobs implements Jobs {
       throw nameTaken(submitted);
     }
     requireServing();
-    JobSpec job = SummedValues.inNewestFormat(StatedTimes.unmarked(submitted));
+    JobSpec job = AnalysisProgram.inNewestFormat(StatedTimes.unmarked(submitted));
     List<JobSpec> fallbacks =
         job.analysis() == null
             ? given.fallbacks().stream().map(StatedTimes::unmarked).toList()
-            : SummedValues.forOlderSites(job).stream()
+            : AnalysisProgram.forOlderSites(job).stream()
                 .filter(any -> active.membership().isDeployed())
                 .toList();
     Submission submission = new Submission(job, fallbacks, given.openKeys());
@@ -362,7 +362,7 @@ public final class ServedJobs implements Jobs {
       if (row.state() == JobState.RUNNING) {
         LOG.info("job={} goes on where the ledger says it stands", row.name());
         takeUp(row); // all of them, even if the bound on running jobs was lowered meanwhile
-      } else if (row.state() == JobState.PAUSED && !row.isStranded()) {
+      } else if (row.state() == JobState.PAUSED) {
         LOG.warn(
             "job={} stays paused: `tributary job resume {} --config FILE` lets it go on",
             row.name(),
@@ -503,11 +503,11 @@ public final class ServedJobs implements Jobs {
         end(job.row());
       } else if (job.siteWait().failure().isPresent()) {
         strand(job, job.siteWait().failure().get());
-      } else if (summary.orElseThrow().reason().startsWith(JobRow.STRANDED)) { // out of time
+      } else if (job.runner().pausedAs() == JobState.STRANDED) { // out of time
         strand(job, summary.orElseThrow().reason());
       } else {
         ledger.setJobState(job.runId(), JobState.PAUSED, summary.orElseThrow().reason());
-        announce(row(job.runId()));
+        announce(row(job.runId()), wish.isPresent());
       }
     } else if (row(job.runId()).state().isEnded()) {
       announce(row(job.runId()));
@@ -536,7 +536,7 @@ public final class ServedJobs implements Jobs {
 
   /** A job fails for lack of sites. All its work stays, here and at the sites. */
   private void strand(Job job, String why) {
-    ledger.setJobState(job.runId(), JobState.PAUSED, why);
+    ledger.setJobState(job.runId(), JobState.STRANDED, why);
     LOG.warn("job={} failed: {}", job.runId(), why);
     job.broadcast(
         Envelope.newBuilder()
@@ -544,6 +544,7 @@ public final class ServedJobs implements Jobs {
                 Farewell.newBuilder()
                     .setRunId(job.runId())
                     .setReason(JobRow.STRANDED + " can take part")
+                    .setStopped(false)
                     .setMayResume(true))
             .build());
     announce(row(job.runId()));
@@ -604,7 +605,7 @@ public final class ServedJobs implements Jobs {
   private CompletableFuture<JobRow> pause(JobRow row) {
     if (row.state() == JobState.QUEUED) {
       ledger.setJobState(row.runId(), JobState.PAUSED, PAUSED_BY_OPERATOR);
-      announce(row(row.runId()));
+      announce(row(row.runId()), /* byOperator= */ true);
       answerIdle();
       return CompletableFuture.completedFuture(row(row.runId()));
     } else if (row.state() == JobState.RUNNING) {
@@ -620,7 +621,7 @@ public final class ServedJobs implements Jobs {
     if (asked.containsKey(row.runId())) {
       throw refused("job " + row.name() + " is being paused or stopped: ask again in a moment");
     }
-    if (row.state() == JobState.PAUSED) {
+    if (row.state().isPaused()) {
       if (row.isStranded()) {
         retried.add(row.runId());
         closed.resumed(row.runId());
@@ -821,6 +822,10 @@ public final class ServedJobs implements Jobs {
   }
 
   private void announce(JobRow row) {
+    announce(row, /* byOperator= */ false);
+  }
+
+  private void announce(JobRow row, boolean byOperator) {
     if (row.state() != JobState.QUEUED) {
       boolean unusedWaited = defaults.release(row);
     }
@@ -835,8 +840,7 @@ public final class ServedJobs implements Jobs {
         row.jobDigest().hex(),
         "reason",
         row.reason());
-    if (row.state().isEnded()
-        || (row.state() == JobState.PAUSED && !row.reason().equals(PAUSED_BY_OPERATOR))) {
+    if (row.state().isEnded() || (row.state().isPaused() && !byOperator)) {
       audit.event(
           state,
           row.name(),

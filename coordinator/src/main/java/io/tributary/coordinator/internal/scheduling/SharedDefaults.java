@@ -8,7 +8,6 @@ import io.tributary.common.job.RoundRules;
 import io.tributary.common.time.Timeout;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Caller;
-import io.tributary.common.wire.SiteCheck;
 import io.tributary.coordinator.internal.sites.SiteVersion;
 import io.tributary.coordinator.internal.sites.SiteVersions;
 import io.tributary.coordinator.job.Timer;
@@ -26,7 +25,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,10 +41,6 @@ final class SharedDefaults {
   private static final long RECONNECT_MILLIS = 30_000;
 
   private static final int MAX_NAMED = 5;
-
-  /** The keys of a site's policy that a new default can violate, as all releases name them. */
-  private static final Pattern LIMITS =
-      Pattern.compile("policy\\.(jobs|max-bytes|max-steps-per-task)");
 
   private record Wait(
       Countdown notice,
@@ -65,7 +59,7 @@ final class SharedDefaults {
   private final long startedMillis;
   private final Map<String, Wait> waits = new HashMap<>(); // by run
   private final Map<String, CompletableFuture<JobSpec>> polls = new HashMap<>(); // by run
-  private Function<JobSpec, CompletableFuture<SortedMap<String, SiteCheck>>> poll =
+  private Function<JobSpec, CompletableFuture<SortedMap<String, Willingness>>> poll =
       job -> CompletableFuture.completedFuture(new TreeMap<>());
 
   SharedDefaults(
@@ -99,7 +93,7 @@ final class SharedDefaults {
   }
 
   /** Names who asks the sites. It must answer on the owner's thread. */
-  void pollBy(Function<JobSpec, CompletableFuture<SortedMap<String, SiteCheck>>> sites) {
+  void pollBy(Function<JobSpec, CompletableFuture<SortedMap<String, Willingness>>> sites) {
     poll = sites;
   }
 
@@ -168,7 +162,7 @@ final class SharedDefaults {
   private Optional<JobSpec> polled(JobRow row, Submission submission) {
     CompletableFuture<JobSpec> answer = polls.get(row.runId());
     if (answer == null) {
-      Map<JobSpec, CompletableFuture<SortedMap<String, SiteCheck>>> asked = new HashMap<>();
+      Map<JobSpec, CompletableFuture<SortedMap<String, Willingness>>> asked = new HashMap<>();
       answer =
           mostAllowed(
               submission, allKnownToAll(submission), job -> asked.computeIfAbsent(job, poll));
@@ -186,7 +180,7 @@ final class SharedDefaults {
   private CompletableFuture<JobSpec> mostAllowed(
       Submission submission,
       List<JobSpec> choices,
-      Function<JobSpec, CompletableFuture<SortedMap<String, SiteCheck>>> ask) {
+      Function<JobSpec, CompletableFuture<SortedMap<String, Willingness>>> ask) {
     CompletableFuture<JobSpec> first =
         submission.takesAllSites()
             ? openCohort(submission).settle(choices.get(0), ask)
@@ -198,7 +192,7 @@ final class SharedDefaults {
         .thenCompose(ask)
         .thenCompose(
             answers -> {
-              if (answers.values().stream().noneMatch(SharedDefaults::namesALimit)) {
+              if (!answers.containsValue(Willingness.OVER_LIMIT)) {
                 return first;
               }
               CompletableFuture<JobSpec> later =
@@ -209,10 +203,6 @@ final class SharedDefaults {
                       again ->
                           OpenCohort.willing(again) > OpenCohort.willing(answers) ? later : first);
             });
-  }
-
-  private static boolean namesALimit(SiteCheck answer) {
-    return answer.refusal() != null && LIMITS.matcher(answer.refusal()).find();
   }
 
   private OpenCohort openCohort(Submission submission) {

@@ -28,7 +28,7 @@ import io.tributary.coordinator.internal.sites.Catalogues;
 import io.tributary.coordinator.internal.sites.ConnectedSites;
 import io.tributary.coordinator.internal.sites.ReadingBudget;
 import io.tributary.coordinator.internal.sites.SiteVersion;
-import io.tributary.coordinator.job.JobRunner;
+import io.tributary.coordinator.job.JobInbox;
 import io.tributary.coordinator.job.Timer;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.NewestMap;
@@ -73,6 +73,7 @@ public final class Sites {
       Set<String> columns,
       Set<SiteName> awaited,
       SortedMap<String, SiteCheck> answers,
+      SortedMap<String, Willingness> willingness,
       CompletableFuture<SortedMap<String, SiteCheck>> done) {}
 
   private final Map<Long, Check> checks = new HashMap<>();
@@ -112,7 +113,7 @@ public final class Sites {
     this.ejected = ejected;
     this.ledger = ledger;
     this.reminders = new ReleaseReminders(ledger);
-    defaults.pollBy(job -> begin(job, /* tentative= */ true));
+    defaults.pollBy(this::poll);
   }
 
   public Catalogues catalogues() {
@@ -228,14 +229,24 @@ public final class Sites {
         owner,
         () -> {
           jobs.membership().refresh();
-          return begin(StatedTimes.unmarked(defaults.choice(job)), /* tentative= */ false);
+          return begin(StatedTimes.unmarked(defaults.choice(job)), /* tentative= */ false).done();
         });
   }
 
-  private CompletableFuture<SortedMap<String, SiteCheck>> begin(JobSpec job, boolean tentative) {
+  private CompletableFuture<SortedMap<String, Willingness>> poll(JobSpec job) {
+    Check check = begin(job, /* tentative= */ true);
+    return check.done().thenApply(any -> check.willingness());
+  }
+
+  private Check begin(JobSpec job, boolean tentative) {
     long id = ++lastCheck;
     Check check =
-        new Check(new HashSet<>(), connected.names(), new TreeMap<>(), new CompletableFuture<>());
+        new Check(
+            new HashSet<>(),
+            connected.names(),
+            new TreeMap<>(),
+            new TreeMap<>(),
+            new CompletableFuture<>());
     checks.put(id, check);
     if (!job.namedSites().isEmpty()) {
       check.awaited().removeIf(site -> !job.namedSites().contains(site.value()));
@@ -279,11 +290,21 @@ public final class Sites {
                       + Durations.ofMillis(CHECK_MILLIS)
                       + ": it may still be reading its data, ask again"));
     }
+    check
+        .answers()
+        .forEach(
+            (site, answer) ->
+                check
+                    .willingness()
+                    .put(
+                        site,
+                        answer.refusal() == null ? Willingness.ACCEPTS : Willingness.DECLINES));
+    check.awaited().forEach(site -> check.willingness().put(site.value(), Willingness.UNDECIDED));
     Runnable unusedCancel =
         timer.schedule(
             timer.nowMillis() + (check.awaited().isEmpty() ? 0 : CHECK_MILLIS),
             () -> checks.remove(id).done().complete(check.answers()));
-    return check.done();
+    return check;
   }
 
   private void checked(SiteName site, CheckAnswer answer) {
@@ -291,6 +312,7 @@ public final class Sites {
     if (check == null || !check.awaited().remove(site)) {
       return;
     }
+    check.willingness().put(site.value(), Willingness.of(answer));
     Map<String, Long> unknown = new HashMap<>(answer.getUnknownValuesMap());
     unknown.keySet().retainAll(check.columns()); // a site's words are shown only as its reason
     check
@@ -478,7 +500,7 @@ public final class Sites {
             .model(site, message.getModelRequest(), models)
             .ifPresent(piece -> connected.send(site, piece));
       } else {
-        ofTask(site, JobRunner.taskOf(message), message);
+        ofTask(site, JobInbox.taskOf(message), message);
       }
       jobs.settle();
     } catch (ProtocolException e) {

@@ -7,10 +7,10 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.ModelSpec;
 import io.tributary.common.job.TaskJobs;
 import io.tributary.common.job.internal.JobStudy;
-import io.tributary.common.masks.SummedValues;
 import io.tributary.common.model.ChatFormat;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.VisionRules;
+import io.tributary.common.program.AnalysisProgram;
 import io.tributary.common.wire.Caller;
 import io.tributary.coordinator.ledger.JobRow;
 import java.util.List;
@@ -43,10 +43,10 @@ public record SiteVersion(List<String> capabilities) {
                     job.protectsRecords() ? Caller.PRIVATE_RECORDS : null,
                     job.masksUpdates() ? Caller.MASKED_SUMS : null,
                     job.analysis() != null ? Caller.ANALYSES : null,
-                    job.analysis() != null && !SummedValues.plan(job).hasFirstFormat()
+                    job.analysis() != null && !AnalysisProgram.plan(job).hasFirstFormat()
                         ? Caller.ANALYSES_2
                         : null,
-                    SummedValues.forOlderSites(job).isPresent() ? Caller.ANALYSES_3 : null,
+                    AnalysisProgram.forOlderSites(job).isPresent() ? Caller.ANALYSES_3 : null,
                     job.model().base() != null ? Caller.BASE_MODELS : null,
                     job.finetunesOnImages() ? Caller.VISION : null,
                     statesImageKeys(job) ? Caller.VISION_2 : null,

@@ -1,0 +1,24 @@
+package io.tributary.common.program;
+
+/** What a site uploads in a step. */
+public enum Payload {
+  UPDATE,
+  /** An update by DP-SGD, which is charged to the site's budget. */
+  NOISY_UPDATE,
+  HEAD_SUMS,
+  ANALYSIS_SUMS;
+
+  public boolean isUpdate() {
+    return this == UPDATE || this == NOISY_UPDATE;
+  }
+
+  /** Whether its steps come on top of the job's rounds. */
+  public boolean isExchange() {
+    return this == HEAD_SUMS;
+  }
+
+  /** Whether the job's epsilon covers it. */
+  public boolean hasNoise() {
+    return this == NOISY_UPDATE;
+  }
+}

@@ -1,0 +1,128 @@
+package io.tributary.common.program;
+
+import io.tributary.common.algorithm.MaskFormat;
+import io.tributary.common.analysis.SumFormat;
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.exchange.HeadState;
+import io.tributary.common.exchange.Stage;
+import io.tributary.common.head.HeadSolver;
+import io.tributary.common.head.HeadSums;
+import io.tributary.common.head.LastLayer;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.masks.SummedValues;
+import io.tributary.common.store.FloatFile;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/** Solves a head from the sites' sums, and trains any adapters between two solves. */
+public record SolvingProgram(JobSpec job) implements RoundProgram {
+  /** A solve samples at most this many sites, unless the cohort is larger. */
+  private static final int SAMPLED_SITES = 200;
+
+  @Override
+  public List<Release> releases() {
+    Release sums =
+        new Release(
+            Payload.HEAD_SUMS,
+            maxExchanges(),
+            Math.max(values(true).bytes(), values(false).bytes()));
+    return Exchanges.areAllOf(job)
+        ? List.of(sums)
+        : List.of(new TrainingProgram(job).releases().get(0), sums);
+  }
+
+  private int maxExchanges() {
+    return HeadSolver.MAX_EXCHANGES * (Exchanges.areAllOf(job) ? job.rounds() : 2);
+  }
+
+  @Override
+  public int maxSequence() {
+    return job.rounds() + maxExchanges();
+  }
+
+  @Override
+  public int maxSites() {
+    return Math.max(job.round().cohort(), SAMPLED_SITES);
+  }
+
+  @Override
+  public long stateValues() {
+    return HeadState.values(job);
+  }
+
+  public SumFormat format() {
+    return new SumFormat(maxSites());
+  }
+
+  private SummedValues values(boolean census) {
+    int words = HeadSums.wordCount(Exchanges.layer(job).shape(), census);
+    // Release f0be87fc tells sums from updates by their length, so a word of zeros keeps them
+    // apart.
+    boolean likeUpdate =
+        (long) format().values(words) * MaskFormat.VALUE_BYTES == job.updateBytes();
+    return new SummedValues(format().masks(), format().values(likeUpdate ? words + 1 : words));
+  }
+
+  @Override
+  public RoundStep step(int sequence, Stage stage) {
+    return stage.isExchange()
+        ? RoundStep.ofSums(
+            sequence, stage, Payload.HEAD_SUMS, values(stage.isCensus()), sites(sequence, stage))
+        : new TrainingProgram(job).step(sequence, stage);
+  }
+
+  /**
+   * A solve keeps the sites of its census, because its steps must descend one function. Under
+   * secure aggregation all solves keep those of the first census: two sums of the same vectors, one
+   * without some site, would give that site's own.
+   */
+  private RoundStep.SiteRule sites(int sequence, Stage stage) {
+    if (sequence == 1 || (stage.isCensus() && !job.masksUpdates())) {
+      return new RoundStep.Present(maxSites());
+    }
+    // A masked solve cannot begin anew, and a head-only job has no other way to its first head.
+    return job.masksUpdates()
+        ? new RoundStep.SameAs(1, Exchanges.areAllOf(job) && stage.round() == 1)
+        : new RoundStep.SameAs(sequence - 1, false);
+  }
+
+  @Override
+  public Position after(int sequence, Checkpoint checkpoint) throws IOException {
+    HeadState solver = HeadState.read(job, checkpoint.state());
+    return new Position(
+        step(sequence + 1, solver.after(sequence)), solver.endedBy(sequence), Optional.empty());
+  }
+
+  @Override
+  public Written advance(RoundStep step, Checkpoint from, Uploads uploads, Path model, Path state)
+      throws IOException {
+    HeadState solver = HeadState.read(job, from.state());
+    if (!step.isExchange()) {
+      Written trained = uploads.aggregate(job.serverStep(step.round(), Optional.empty(), state));
+      return new Written(trained.model(), solver.write(state));
+    }
+    LastLayer layer = Exchanges.layer(job);
+    Optional<HeadSums> total =
+        uploads
+            .total()
+            .map(
+                sums -> HeadSums.read(layer.shape(), step.stage().isCensus(), format().join(sums)));
+    try (FloatFile before = FloatFile.open(from.model());
+        FloatFile after = FloatFile.create(model)) {
+      float[] head = solver.advance(step.sequence(), layer.read(before), total);
+      long values = before.sizeBytes() / Float.BYTES;
+      float[] piece = new float[FloatFile.PIECE_VALUES];
+      long checksum = 0;
+      for (long at = 0; at < values; at += piece.length) {
+        int count = (int) Math.min(piece.length, values - at);
+        before.read(at, piece, 0, count);
+        layer.write(head, piece, (int) at);
+        after.write(at, piece, 0, count);
+        checksum += FloatFile.checksum(at, piece, 0, count);
+      }
+      return new Written(checksum, solver.write(state));
+    }
+  }
+}

@@ -1,0 +1,42 @@
+package io.tributary.coordinator.internal.scheduling;
+
+import io.tributary.common.wire.v1.CheckAnswer;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.NullMarked;
+
+/** What a site's answer to a check means for a queued job. */
+@NullMarked
+enum Willingness {
+  ACCEPTS,
+  UNDECIDED,
+  /** Its policy declines the job, but may allow it with earlier defaults. */
+  OVER_LIMIT,
+  DECLINES;
+
+  private static final Pattern LIMITS =
+      Pattern.compile("policy\\.(jobs|max-bytes|max-steps-per-task)");
+
+  static Willingness of(CheckAnswer answer) {
+    if (answer.getReason().isEmpty()) {
+      return ACCEPTS;
+    }
+    return switch (answer.getObstacle()) {
+      case OBSTACLE_PASSING -> UNDECIDED;
+      case OBSTACLE_LIMIT -> OVER_LIMIT;
+      case OBSTACLE_OTHER, UNRECOGNIZED -> DECLINES;
+      case OBSTACLE_UNSPECIFIED -> ofOlderSite(answer.getReason());
+    };
+  }
+
+  /** Sites up to release f0be87fc send only their reason. */
+  private static Willingness ofOlderSite(String why) {
+    if (why.startsWith("its steward has not decided") || why.startsWith("quiet hours")) {
+      return UNDECIDED;
+    }
+    return LIMITS.matcher(why).find() ? OVER_LIMIT : DECLINES;
+  }
+
+  boolean mayAccept() {
+    return this == ACCEPTS || this == UNDECIDED;
+  }
+}

@@ -1,0 +1,202 @@
+package io.tributary.coordinator.job;
+
+import io.tributary.common.algorithm.Algorithm;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.RoundRules;
+import io.tributary.common.program.RoundStep;
+import io.tributary.common.time.Timeout;
+import io.tributary.common.tls.SiteName;
+import io.tributary.coordinator.ledger.JobRow;
+import io.tributary.coordinator.ledger.Ledger;
+import io.tributary.coordinator.ledger.UploadRow;
+import io.tributary.coordinator.round.EvaluationPlan;
+import io.tributary.coordinator.round.Overtime;
+import io.tributary.coordinator.round.Recovered;
+import io.tributary.coordinator.round.RoundEffect;
+import io.tributary.coordinator.round.RoundPlan;
+import io.tributary.coordinator.round.SiteState;
+import io.tributary.coordinator.round.SiteTask.Patience;
+import io.tributary.coordinator.round.SiteTasks;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.NullMarked;
+
+/** Decides how many sites a step or an evaluation asks, and how long it waits for them. */
+@NullMarked
+public final class RoundPlans {
+  private final JobContext context;
+  private final RoundHistory history;
+  SiteChooser chooser = base -> Optional.empty();
+  boolean forgetsRefusals;
+  boolean takesAllSites;
+
+  RoundPlans(JobContext context, RoundHistory history) {
+    this.context = context;
+    this.history = history;
+  }
+
+  /** Returns the sites whose uploads count in a step. */
+  public static Set<SiteName> sitesOf(Ledger ledger, JobRow job, int sequence) {
+    return ledger.uploads(job.runId(), sequence).stream()
+        .filter(
+            row ->
+                row.state() == UploadRow.State.COMMITTED || row.state() == UploadRow.State.FOLDED)
+        .map(UploadRow::site)
+        .collect(Collectors.toSet());
+  }
+
+  /** Whether so many uploads lack a required site. Their sum is then neither opened nor used. */
+  public static boolean lacksASite(Ledger ledger, JobRow job, RoundStep step, int uploads) {
+    return step.sites() instanceof RoundStep.SameAs same
+        && sitesOf(ledger, job, same.sequence()).size() != uploads;
+  }
+
+  /** Returns the only sites of the step after a model; empty if any will do. */
+  Optional<Set<SiteName>> sites(ModelReference base) {
+    return base.next().sites() instanceof RoundStep.SameAs same
+        ? Optional.of(sitesOf(context.ledger(), context.job(), same.sequence()))
+        : chooser.choose(base);
+  }
+
+  RoundPlan round(
+      RoundStep step,
+      Optional<Set<SiteName>> chosen,
+      Optional<Recovered> recovered,
+      int connected,
+      int absent) {
+    int asked = Math.max(connected, recovered.map(known -> known.tasks().size()).orElse(0));
+    RoundRules stated = withNewSites(asked);
+    RoundRules rules =
+        chosen
+            .filter(any -> !step.isExchange())
+            .map(sites -> forCohort(stated, sites.size()))
+            .orElse(stated);
+    int cohort = rules.cohort();
+    int quorum = rules.quorum();
+    Set<SiteName> unresponsive = context.progress().unresponsive();
+    var masks = context.masks().map(JobMasks::plan);
+    Overtime overtime =
+        context.overtime(Timeout.DEADLINE, rules.deadlineMillis(), new Overtime(quorum));
+    // A resumed job has all its attempts again. At their default, the machine sees to that.
+    int attempts =
+        rules.maxAttempts()
+            + (forgetsRefusals && !context.outlastsLostSites()
+                ? recovered.map(Recovered::endedAttempts).orElse(0)
+                : 0);
+    if (step.sites() instanceof RoundStep.Present present) {
+      cohort = Math.max(quorum, Math.min(Math.max(asked, history.sitesLately()), present.max()));
+    } else if (step.sites() instanceof RoundStep.SameAs same) {
+      cohort = chosen.orElseThrow().size();
+      quorum = same.waits() ? cohort : 1;
+      unresponsive = Set.of();
+      // Members may be among the sites that it does not ask, so only the opening waits for them.
+      masks = masks.map(plan -> Kinds.with(plan, "threshold", 0));
+      overtime = overtime.until(cohort);
+    } else if (step.sites() instanceof RoundStep.RollCall) {
+      attempts = Integer.MAX_VALUE; // it pauses instead
+    }
+    Pace pace = context.pace();
+    long gatherMillis =
+        absent > 0 && connected + absent >= rules.selectedSites() ? 0 : pace.gatherMillis();
+    return new RoundPlan(
+        step.sequence(),
+        context.spec().seed(),
+        cohort,
+        step.isExchange() ? cohort : rules.selectedSites(),
+        quorum,
+        Timeout.DEADLINE.millis(rules.deadlineMillis()),
+        rules.rejoinGraceMillis(),
+        Math.min(
+            step.isExchange() ? rules.rejoinGraceMillis() : gatherMillis, rules.startWaitMillis()),
+        rules.startWaitMillis(),
+        pace.retryPauseMillis(),
+        pace.aggregationLimitMillis(),
+        attempts,
+        unresponsive,
+        masks,
+        stillWorking(step),
+        /* asksLostSitesAgain= */ step.isExchange(),
+        overtime,
+        /* resumable= */ context.gateway().waitsForSites());
+  }
+
+  private Set<SiteName> stillWorking(RoundStep step) {
+    return context.spec().needs(Algorithm.Need.LATE_WORK)
+        ? context
+            .ledger()
+            .attempt(context.runId(), step.sequence() - 1)
+            .map(AttemptRows::late)
+            .orElse(Set.of())
+        : Set.of();
+  }
+
+  /**
+   * Returns the job's rules with room for all sites that are here, or were asked before a restart.
+   * Sums have one spare bit, so the cohort can nearly double. Masks and algorithms are made for the
+   * job's own number.
+   */
+  private RoundRules withNewSites(int asked) {
+    JobSpec job = context.spec();
+    RoundRules rules = job.round();
+    int max = Math.min(2 * rules.cohort() - 1, job.aggregator().mostUpdates());
+    int sites = Math.min(max, asked);
+    return takesAllSites
+            && sites > rules.selectedSites()
+            && !job.masksUpdates()
+            && job.algorithm() == null
+        ? rules.withCohort(sites, rules.quorum())
+        : rules;
+  }
+
+  /** The quorum keeps its share of the cohort. */
+  private static RoundRules forCohort(RoundRules rules, int cohort) {
+    return rules.withCohort(
+        cohort, (int) Math.max(1, (long) rules.quorum() * cohort / rules.cohort()));
+  }
+
+  /**
+   * The rules of the next evaluation.
+   *
+   * @param wantedSites to wait for before it starts
+   * @param gatherMillis how long
+   * @param committed the attempt whose model it is; none for the initial weights
+   */
+  EvaluationPlan evaluation(
+      int round,
+      int wantedSites,
+      long gatherMillis,
+      Optional<RoundEffect.RecordAttempt> committed) {
+    Patience others = committed.isPresent() ? Patience.SHORT : Patience.FULL;
+    Map<SiteName, Patience> patience = new HashMap<>();
+    committed
+        .map(RoundEffect.RecordAttempt::tasks)
+        .orElse(SiteTasks.EMPTY)
+        .forEach(
+            (site, task) -> {
+              if (task.state() instanceof SiteState.Folded) {
+                patience.put(site, Patience.FULL);
+              }
+            });
+    context.progress().lessen(patience, others);
+    RoundRules rules = context.spec().round();
+    // Round 0 is the whole of a job without rounds, and it collects the keys of secure aggregation.
+    boolean needsAll = round == 0 && (context.spec().rounds() == 0 || context.masks().isPresent());
+    return new EvaluationPlan(
+        round,
+        wantedSites,
+        gatherMillis,
+        Timeout.EVALUATION_DEADLINE.millis(rules.evaluationDeadlineMillis()),
+        rules.rejoinGraceMillis(),
+        rules.evaluationShare(),
+        patience,
+        others,
+        context.overtime(
+            Timeout.EVALUATION_DEADLINE,
+            rules.evaluationDeadlineMillis(),
+            needsAll ? Overtime.FOR_ALL_SITES : new Overtime(rules.quorum())));
+  }
+}
