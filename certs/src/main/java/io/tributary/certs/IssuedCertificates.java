@@ -59,6 +59,14 @@ final class IssuedCertificates {
     }
   }
 
+  List<X509Certificate> unverified(SiteName site) {
+    try {
+      return PemFiles.certificates(files.issuedFile(site));
+    } catch (UserErrorException e) {
+      return List.of();
+    }
+  }
+
   Optional<X509Certificate> newest(SiteName site) {
     return certificates(site).stream().reduce((earlier, later) -> later);
   }

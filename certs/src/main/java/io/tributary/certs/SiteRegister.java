@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 
 /**
  * The certificates of sites, from invitation to revocation. It needs the intermediate's key, not
@@ -350,6 +351,18 @@ public final class SiteRegister {
 
   /** Every site that has a certificate, then every open invitation. */
   public List<Entry> list() {
+    return list(recorded::readable);
+  }
+
+  /**
+   * The same without checking signatures, which takes seconds for thousands of sites. It must not
+   * decide who is let in.
+   */
+  public List<Entry> listUnverified() {
+    return list(recorded::unverified);
+  }
+
+  private List<Entry> list(Function<SiteName, List<X509Certificate>> certificates) {
     List<Entry> entries = new ArrayList<>();
     boolean begun = exists() || !isInherited();
     Set<SiteName> known =
@@ -360,7 +373,7 @@ public final class SiteRegister {
     }
     for (SiteName site : known) {
       Optional<X509Certificate> newest =
-          recorded.withInherited(site, recorded.readable(site)).stream()
+          recorded.withInherited(site, certificates.apply(site)).stream()
               .reduce((earlier, later) -> later);
       entries.add(
           newest

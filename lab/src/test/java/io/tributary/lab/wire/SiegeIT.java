@@ -194,7 +194,8 @@ class SiegeIT {
         peers.add(new Peer(sites.get(k)).hello("idle-" + k).beating());
       }
       for (Peer peer : peers.subList(i, i + 20)) {
-        assertThat(peer.next().hasWelcome()).isTrue();
+        Envelope answer = peer.next();
+        assertThat(answer.hasWelcome()).as("%s", answer).isTrue();
       }
     }
     double rate = 1_000 * 1e9 / (System.nanoTime() - began);

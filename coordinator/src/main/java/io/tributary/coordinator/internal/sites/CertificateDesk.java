@@ -125,7 +125,7 @@ public final class CertificateDesk implements Registrar, AutoCloseable {
     try {
       return !registered() || register.isInherited()
           ? Set.of()
-          : register.list().stream()
+          : register.listUnverified().stream()
               .filter(entry -> !entry.state().equals("revoked"))
               .filter(
                   entry ->
@@ -144,7 +144,7 @@ public final class CertificateDesk implements Registrar, AutoCloseable {
     try {
       return !registered()
           ? Map.of()
-          : register.list().stream()
+          : register.listUnverified().stream()
               .filter(entry -> entry.state().equals("expired"))
               .collect(Collectors.toMap(SiteRegister.Entry::site, SiteRegister.Entry::until));
     } catch (UserErrorException e) {
