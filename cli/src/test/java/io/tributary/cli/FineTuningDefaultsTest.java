@@ -8,7 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.algorithm.CheckedMean;
 import io.tributary.common.algorithm.ServerRules;
-import io.tributary.common.base.KnownFallbacks;
+import io.tributary.common.base.FineTuningDefaults;
 import io.tributary.common.base.Submission;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.config.Kinds;
@@ -22,19 +22,22 @@ import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.NormRules;
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.older.EarlierDefaults;
+import io.tributary.common.older.KnownFallbacks;
+import io.tributary.common.older.OlderClones;
 import io.tributary.common.store.Json;
 import io.tributary.common.tensor.Layout;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
-import io.tributary.training.jobs.JobChanges;
 import io.tributary.training.jobs.JobFiles;
-import io.tributary.training.jobs.StoredJobs;
+import io.tributary.training.jobs.StatedJobs;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -56,7 +59,15 @@ class FineTuningDefaultsTest {
   @BeforeEach
   void writeFiles(@TempDir Path directory) throws IOException {
     here = new Workspace(directory);
+    writeEncoder(here);
+    here.writeReviews("sites/film.csv", "film");
+    here.writeReviews("sites/meal.csv", "meal");
+  }
+
+  /** Writes a tiny sentence encoder into the directory m. */
+  static void writeEncoder(Workspace here) throws IOException {
     writeCheckpoint(
+        here,
         "m",
         DECODER
             .edit()
@@ -66,11 +77,10 @@ class FineTuningDefaultsTest {
             .head(HeadRules.languageModel(HeadRules.Kind.MASKED_LM, true))
             .build());
     here.write("m/1_Pooling/config.json", Json.of(Map.of("pooling_mode_mean_tokens", true)));
-    here.writeReviews("sites/film.csv", "film");
-    here.writeReviews("sites/meal.csv", "meal");
   }
 
-  private void writeCheckpoint(String name, TransformerConfig config) throws IOException {
+  private static void writeCheckpoint(Workspace here, String name, TransformerConfig config)
+      throws IOException {
     Path directory = here.directory().resolve(name);
     ModelExport.plan("tiny", config, ModelExport.Format.SAFETENSORS, WeightType.F32, directory)
         .write(InitialWeights.create(config.layout(), 1), directory);
@@ -112,7 +122,7 @@ class FineTuningDefaultsTest {
   @Test
   void momentumGoesWithSecureAggregationAndYieldsToEveryOtherAlgorithm() throws IOException {
     assertThat(job("", CLASSES + ", privacy: {masked: true}, local: {head: trained}").server())
-        .isEqualTo(TunedDefaults.SERVER);
+        .isEqualTo(FineTuningDefaults.SERVER);
     for (String name : List.of("scaffold", "fednova", "feddyn", "ditto", "q-fedavg", "fedbuff")) {
       assertThat(
               job(
@@ -153,7 +163,7 @@ class FineTuningDefaultsTest {
 
   @Test
   void aLanguageModelTakesSmallStepsWithoutMomentum() throws IOException {
-    writeCheckpoint("writer", DECODER);
+    writeCheckpoint(here, "writer", DECODER);
     JobSpec job =
         JobFiles.read(here.write("job.yaml", "{name: a, rounds: 1, model: {from: writer}}"));
     assertThat(List.of(job.local().steps(), job.local().batchSize())).containsExactly(20, 2);
@@ -185,9 +195,7 @@ class FineTuningDefaultsTest {
     Path file = here.write("chat.yaml", "{name: a, rounds: 1, model: {from: chat}}");
     JobSpec chat = JobFiles.read(file);
     JobSpec refusedTemplate = withBase(chat, "chat-format", null);
-    assertThat(StoredJobs.continued(file, chat, name -> refusedTemplate))
-        .isEqualTo(refusedTemplate)
-        .isNotEqualTo(chat);
+    assertThat(continued(file, refusedTemplate)).isEqualTo(refusedTemplate).isNotEqualTo(chat);
 
     job("pooling: family", "data: {classes: [bad, good]}");
     simulated("first");
@@ -201,9 +209,7 @@ class FineTuningDefaultsTest {
             withBase(kept, "classifier", false),
             "data",
             Kinds.with(kept.data(), "classes", List.of("GOOD", "BAD")));
-    assertThat(StoredJobs.continued(file, kept, name -> newHead))
-        .isEqualTo(newHead)
-        .isNotEqualTo(kept);
+    assertThat(continued(file, newHead)).isEqualTo(newHead).isNotEqualTo(kept);
   }
 
   private static JobSpec withBase(JobSpec job, String key, Object value) {
@@ -213,7 +219,7 @@ class FineTuningDefaultsTest {
 
   @Test
   void aCloneTakesTheStepsThatItStatesInFull() throws IOException {
-    JobSpec clone = JobChanges.apply(job("", CLASSES), List.of(), Map.of("local.steps", "200"));
+    JobSpec clone = OlderClones.apply(job("", CLASSES), List.of(), Map.of("local.steps", "200"));
     assertThat(TunedDefaults.atSite(clone, 3).steps()).isEqualTo(200);
   }
 
@@ -268,7 +274,7 @@ class FineTuningDefaultsTest {
   void aJobOfTheLastReleaseKeepsItsStepsAndBounds() throws IOException {
     JobSpec stored = job("", CLASSES + ", " + DEFAULTS_OF_D3DFAFFE);
     JobSpec today = job("", CLASSES);
-    assertThat(StoredJobs.continued(here.directory().resolve("job.yaml"), today, name -> stored))
+    assertThat(continued(here.directory().resolve("job.yaml"), stored))
         .isEqualTo(stored)
         .isNotEqualTo(today);
   }
@@ -276,7 +282,7 @@ class FineTuningDefaultsTest {
   @Test
   void fallbacksSurviveTheWireACloneAndARestartButChangeNoStatedKey() throws IOException {
     Path file = here.directory().resolve("job.yaml");
-    Submission open = StoredJobs.withFallbacks(file, job("", CLASSES));
+    Submission open = withFallbacks(file, job("", CLASSES));
     JobSpec oldest =
         open.fallbacks().stream()
             .filter(job -> !job.model().head().poolsDirectly())
@@ -284,21 +290,22 @@ class FineTuningDefaultsTest {
             .orElseThrow();
     assertThat(oldest.local().epochs()).isOne();
     assertThat(KnownFallbacks.of(open.job())).isEqualTo(open);
-    assertThat(JobChanges.apply(open, List.of(), Map.of("round.quorum", "1")).openKeys())
+    assertThat(OlderClones.apply(open, List.of(), Map.of("round.quorum", "1")).openKeys())
         .containsExactly("round.cohort");
-    assertThat(JobChanges.apply(open, List.of(), Map.of("round.cohort", "5")).openKeys()).isEmpty();
-    assertThat(Submission.read(open.toJson(), "the job")).isEqualTo(open);
-    assertThat(StoredJobs.continued(file, open.job(), name -> oldest)).isEqualTo(oldest);
-    assertThat(JobChanges.apply(open, List.of(), Map.of("rounds", "7")).fallbacks())
+    assertThat(OlderClones.apply(open, List.of(), Map.of("round.cohort", "5")).openKeys())
+        .isEmpty();
+    assertThat(Submission.read(open.toJson(), file.toString())).isEqualTo(open);
+    assertThat(continued(file, oldest)).isEqualTo(oldest);
+    assertThat(OlderClones.apply(open, List.of(), Map.of("rounds", "7")).fallbacks())
         .contains(Kinds.with(oldest, "rounds", 7));
-    assertThat(StoredJobs.withFallbacks(file, job("pooling: mean", CLASSES)).choices())
+    assertThat(withFallbacks(file, job("pooling: mean", CLASSES)).choices())
         .allMatch(job -> job.model().head().poolsDirectly());
   }
 
   @Test
   void theLastReleasesJobIsAFallbackForPoliciesThatWereWrittenForIt() throws IOException {
     JobSpec released = job("", CLASSES + ", " + DEFAULTS_OF_D3DFAFFE);
-    assertThat(StoredJobs.withFallbacks(here.directory().resolve("job.yaml"), job("", CLASSES)))
+    assertThat(withFallbacks(here.directory().resolve("job.yaml"), job("", CLASSES)))
         .extracting(Submission::fallbacks)
         .matches(fallbacks -> fallbacks.contains(released));
   }
@@ -316,7 +323,7 @@ class FineTuningDefaultsTest {
                 stated,
                 JobSpec.fromJson(stated.toJson()),
                 job("", CLASSES + ", privacy: {masked: true}" + weight),
-                JobChanges.apply(unstated, List.of(), Map.of("update.max-weight", "1048576"))))
+                OlderClones.apply(unstated, List.of(), Map.of("update.max-weight", "1048576"))))
         .extracting(job -> job.update().maxWeight())
         .containsOnly(1_048_575L);
     assertThat(TaskJobs.continuing(unstated.toJson(), stated))
@@ -328,22 +335,21 @@ class FineTuningDefaultsTest {
   @Test
   void aCloneKeepsAStatedBestRound() throws IOException {
     JobSpec job = job("", CLASSES + ", keep: best, local: {class-weights: {bad: 9}}");
-    assertThat(JobChanges.apply(job, List.of(), Map.of("rounds", "2")).keep())
+    assertThat(OlderClones.apply(job, List.of(), Map.of("rounds", "2")).keep())
         .isEqualTo(JobSpec.Keep.BEST);
   }
 
   @Test
   void aTaggersOldestFallbackHasNoPrior() throws IOException {
     Submission tagger =
-        StoredJobs.withFallbacks(
-            here.directory().resolve("job.yaml"), job("", "data: {entities: [PER]}"));
+        withFallbacks(here.directory().resolve("job.yaml"), job("", "data: {entities: [PER]}"));
     assertThat(tagger.fallbacks()).last().matches(job -> job.model().head().prior() == null);
   }
 
   @Test
   void aCloneWithDpSgdDropsTheDefaultsThatDoNotGoWithIt() throws IOException {
     JobSpec clone =
-        JobChanges.apply(
+        OlderClones.apply(
             job("", CLASSES), List.of(), Map.of("privacy", DP_SGD.substring("privacy: ".length())));
     assertThat(clone.local().steps()).isEqualTo(10);
     assertThat(clone.keep()).isNull();
@@ -379,6 +385,20 @@ class FineTuningDefaultsTest {
   @Test
   void aSolvedHeadIsRefusedBesideDpSgd() {
     assertThatThrownBy(() -> job("", CLASSES + ", local: {head: solved}, " + DP_SGD))
-        .hasMessageContaining("local.head is solved, which needs");
+        .hasMessageContaining("cannot be solved, because privacy.protect is record");
+  }
+
+  /** Returns what a file means where an earlier release has stored this job. */
+  static JobSpec continued(Path file, JobSpec stored) {
+    return StatedJobs.submission(
+            StatedJobs.read(file),
+            () -> JobFiles.DEFAULT_SITES,
+            any -> Optional.empty(),
+            Optional.of(new Submission(stored, List.of())))
+        .job();
+  }
+
+  static Submission withFallbacks(Path file, JobSpec job) {
+    return EarlierDefaults.withFallbacks(StatedJobs.read(file), job);
   }
 }

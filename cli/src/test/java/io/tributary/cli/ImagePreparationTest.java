@@ -1,5 +1,7 @@
 package io.tributary.cli;
 
+import static io.tributary.cli.FineTuningDefaultsTest.continued;
+import static io.tributary.cli.FineTuningDefaultsTest.withFallbacks;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
@@ -17,7 +19,7 @@ import io.tributary.coordinator.internal.sites.SiteVersion;
 import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
 import io.tributary.training.jobs.JobFiles;
-import io.tributary.training.jobs.StoredJobs;
+import io.tributary.training.jobs.StatedJobs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -69,15 +71,15 @@ class ImagePreparationTest {
         new SiteVersion(
             Caller.CAPABILITIES.stream().filter(each -> !each.equals(Caller.VISION_2)).toList());
     assertThat(older.objection(today).orElseThrow()).contains("data.whole-image");
-    Submission submission = Submission.read(StoredJobs.withFallbacks(file, today).toJson(), "it");
+    Submission submission = Submission.read(withFallbacks(file, today).toJson(), "it");
     JobSpec earlier = submission.fallbacks().get(0);
     assertThat(older.objection(earlier)).isEmpty();
     String newerKey = "(whole|window|patient)[\\w-]*\":";
     assertThat(today.toJson()).asString().containsPattern(newerKey);
     assertThat(earlier.toJson()).asString().doesNotContainPattern(newerKey);
-    assertThat(StoredJobs.continued(file, today, name -> earlier)).isEqualTo(earlier);
+    assertThat(continued(file, earlier)).isEqualTo(earlier);
     JobSpec cropping = job(", whole-image: false, patient-ids: false");
-    assertThat(StoredJobs.continued(file("", ""), today, name -> cropping)).isEqualTo(cropping);
+    assertThat(continued(file("", ""), cropping)).isEqualTo(cropping);
     assertThat(older.objection(cropping)).isEmpty();
     assertThat(older.objection(job(", whole-image: false, patient-ids: false" + WINDOW)))
         .isPresent();
@@ -89,8 +91,12 @@ class ImagePreparationTest {
       JobSpec first = job(keys);
       Path next = file(", initial-weights: '" + "0".repeat(64) + "'", "");
       JobSpec second =
-          StoredJobs.startingFrom(
-              next, JobFiles.read(next), () -> Optional.of(first.modelConfig()));
+          StatedJobs.submission(
+                  StatedJobs.read(next),
+                  () -> 2,
+                  any -> Optional.of(first.modelConfig()),
+                  Optional.empty())
+              .job();
       assertThat(rules(second)).isEqualTo(rules(first));
     }
   }

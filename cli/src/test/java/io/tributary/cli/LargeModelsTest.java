@@ -8,7 +8,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.NewModelDirectory;
 import io.tributary.common.model.TransformerConfig;
-import io.tributary.training.jobs.JobChanges;
+import io.tributary.common.older.OlderClones;
 import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -208,7 +208,7 @@ class LargeModelsTest extends ExampleFederation {
             directory,
             "the job");
     JobSpec giant =
-        JobChanges.apply(
+        OlderClones.apply(
             small,
             List.of(),
             Map.of(

@@ -8,7 +8,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.netty.handler.ssl.SslContext;
 import io.tributary.common.analysis.result.TableOne.Part;
 import io.tributary.common.audit.Audit;
-import io.tributary.common.base.KnownFallbacks;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
@@ -16,8 +15,10 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.history.Histories;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.BaseModel;
+import io.tributary.common.older.KnownFallbacks;
 import io.tributary.common.page.PageServer;
 import io.tributary.common.store.Json;
 import io.tributary.common.tls.SiteName;
@@ -51,6 +52,7 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -58,6 +60,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -127,8 +130,7 @@ public final class AdminClient implements JobReader {
 
   /** The same; {@code uploaded} hears how many bytes of the base model have arrived. */
   public JobView submit(JobSpec job, LongConsumer uploaded) {
-    Submission known = KnownFallbacks.of(job);
-    return submit(job, known.fallbacks(), known.openKeys(), uploaded);
+    return submit(KnownFallbacks.of(job), uploaded);
   }
 
   /**
@@ -140,11 +142,21 @@ public final class AdminClient implements JobReader {
    */
   public JobView submit(
       JobSpec job, List<JobSpec> fallbacks, Set<String> openKeys, LongConsumer uploaded) {
+    return submit(new Submission(job, fallbacks, openKeys), uploaded);
+  }
+
+  /** The same for a body of {@code POST /v1/jobs}, which can hold the job's stated keys. */
+  public JobView submitBody(byte[] body, LongConsumer uploaded) {
+    return submit(Submission.read(body, "the job"), uploaded);
+  }
+
+  private JobView submit(Submission submission, LongConsumer uploaded) {
+    JobSpec job = submission.job();
     if (job.model().base() != null) {
       upload(job.model().base(), uploaded);
       Histories.ofBase(job.model().base()).ifPresent(this::upload);
     }
-    Submission submission = new Submission(job, fallbacks, openKeys);
+
     return new RepeatedSubmission(SUBMISSION_PATIENCE, Duration.ofSeconds(1))
         .submit(job.name(), this::jobs, () -> as(offer("/v1/jobs", submission), JobView.class));
   }
@@ -168,6 +180,9 @@ public final class AdminClient implements JobReader {
         if (submission.isPlain() || !plain.hasNext() || !e.getMessage().contains("unknown key ")) {
           throw e;
         }
+        if (submission.stated().isPresent()) {
+          return offer(path, submission.withoutStatedKeys());
+        }
         sent = plain.next();
         body = sent.toJson();
       }
@@ -185,13 +200,34 @@ public final class AdminClient implements JobReader {
   }
 
   private Submission submission(String name) {
+    return unlessOlder(() -> get(path(name) + "/fallbacks"))
+        .map(
+            json ->
+                Submission.read(json.toString().getBytes(StandardCharsets.UTF_8), "job " + name))
+        .orElseGet(() -> new Submission(spec(name), List.of()));
+  }
+
+  @Override
+  public Optional<String> stated(String name) {
+    return unlessOlder(() -> get(path(name) + "/stated"))
+        .map(json -> json.path("stated").textValue());
+  }
+
+  /**
+   * Returns the job or fallback that the sites' releases allow now; empty from an older
+   * coordinator.
+   */
+  public Optional<JobSpec> choice(JobSpec job, List<JobSpec> fallbacks) {
+    return unlessOlder(() -> post("/v1/choice", new Submission(job, fallbacks).toJson()))
+        .map(json -> JobKeys.job(json, "the chosen job"));
+  }
+
+  private static Optional<JsonNode> unlessOlder(Supplier<JsonNode> request) {
     try {
-      return Submission.read(
-          get(path(name) + "/fallbacks").toString().getBytes(StandardCharsets.UTF_8),
-          "job " + name);
+      return Optional.of(request.get());
     } catch (UserErrorException e) {
       if (e.getMessage().equals(NO_FALLBACKS)) {
-        return new Submission(spec(name), List.of());
+        return Optional.empty();
       }
       throw e;
     }
@@ -470,7 +506,7 @@ public final class AdminClient implements JobReader {
     } else if (code == 404 && path.matches("/v1/jobs/[^/]+/(fetch|delete)")) {
       return failed(
           "the coordinator must upgrade Tributary: it can neither send nor delete a job's files");
-    } else if (code == 404 && path.matches("/v1/jobs/[^/]+/fallbacks")) {
+    } else if (code == 404 && path.matches("/v1/(choice|jobs/[^/]+/(fallbacks|stated))")) {
       return failed(NO_FALLBACKS);
     } else if (code == 404 && path.matches("/v1/(histories|jobs/[^/]+/history)")) {
       return failed(NO_HISTORIES);

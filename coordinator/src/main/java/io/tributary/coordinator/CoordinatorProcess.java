@@ -1,9 +1,9 @@
 package io.tributary.coordinator;
 
-import io.tributary.common.base.KnownFallbacks;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.older.KnownFallbacks;
 import io.tributary.common.time.Durations;
 import io.tributary.coordinator.internal.scheduling.FatalErrors;
 import io.tributary.coordinator.internal.scheduling.Membership;
@@ -49,15 +49,7 @@ public final class CoordinatorProcess {
       Optional<JobSpec> job,
       Clock clock,
       Consumer<CoordinatorServer> started) {
-    Optional<Submission> known = job.map(KnownFallbacks::of);
-    return run(
-        config,
-        options,
-        job,
-        known.map(Submission::fallbacks).orElse(List.of()),
-        known.map(Submission::openKeys).orElse(Set.of()),
-        clock,
-        started);
+    return serve(config, options, job.map(KnownFallbacks::of), clock, started);
   }
 
   /** The same with the job's fallbacks, as in {@link Jobs#submit(JobSpec, List, Set, String)}. */
@@ -67,6 +59,31 @@ public final class CoordinatorProcess {
       Optional<JobSpec> job,
       List<JobSpec> fallbacks,
       Set<String> openKeys,
+      Clock clock,
+      Consumer<CoordinatorServer> started) {
+    return serve(
+        config,
+        options,
+        job.map(spec -> new Submission(spec, fallbacks, openKeys)),
+        clock,
+        started);
+  }
+
+  /** The same for a body of {@code POST /v1/jobs}, which can hold the job's stated keys. */
+  public static Optional<JobSummary> runBody(
+      CoordinatorConfig config,
+      CoordinatorServer.StartOptions options,
+      Optional<byte[]> body,
+      Clock clock,
+      Consumer<CoordinatorServer> started) {
+    return serve(
+        config, options, body.map(text -> Submission.read(text, "the job")), clock, started);
+  }
+
+  private static Optional<JobSummary> serve(
+      CoordinatorConfig config,
+      CoordinatorServer.StartOptions options,
+      Optional<Submission> job,
       Clock clock,
       Consumer<CoordinatorServer> started) {
     CountDownLatch ended = new CountDownLatch(1);
@@ -88,8 +105,7 @@ public final class CoordinatorProcess {
       Runtime.getRuntime().addShutdownHook(onSignal);
       started.accept(server);
       CompletableFuture<JobSummary> end =
-          job.map(spec -> endOf(server, new Submission(spec, fallbacks, openKeys)))
-              .orElseGet(CompletableFuture::new);
+          job.map(submission -> endOf(server, submission)).orElseGet(CompletableFuture::new);
       CompletableFuture<Void> done = end.thenCompose(summary -> server.idle());
       CompletableFuture<Void> failure =
           server

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 
 /** Where one may ask about a home's jobs, whether a coordinator runs in it or not. */
@@ -31,6 +32,11 @@ public interface JobReader {
 
   /** One job as it was submitted. */
   JobSpec spec(String name);
+
+  /** The keys that a job has stated, as opaque JSON; empty if they were not stored. */
+  default Optional<String> stated(String name) {
+    return Optional.empty();
+  }
 
   /**
    * The history and the privacy of a job's model, with the keys of docs/reference/model-history.md.

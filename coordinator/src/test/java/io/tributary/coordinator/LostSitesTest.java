@@ -7,8 +7,9 @@ import io.tributary.certs.CertificateAuthority;
 import io.tributary.common.analysis.AnalysisFormat;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.audit.EventCommand;
-import io.tributary.common.base.NewDefault;
-import io.tributary.common.base.StatedTimes;
+import io.tributary.common.base.FineTuningDefaults.NewDefault;
+import io.tributary.common.base.Pretrained;
+import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.base.UnresolvedJob;
@@ -17,6 +18,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.older.StatedTimes;
 import io.tributary.common.receipts.Ed25519ReceiptSigner;
 import io.tributary.common.receipts.ReceiptSigner;
 import io.tributary.common.store.Sha256;
@@ -649,8 +651,11 @@ class LostSitesTest {
         new Submission(
             job.resolved(model, null, enrolled::size),
             List.of(
-                job.without(NewDefault.Release.D3DFAFFE.unknownToSites())
-                    .resolved(model, null, enrolled::size)));
+                StatedJob.parse(yaml.getBytes(StandardCharsets.UTF_8), "the job")
+                    .on(new Pretrained(model, null, null, false, Pretrained.Tokens.NONE))
+                    .taking(each -> !NewDefault.Release.D3DFAFFE.unknownToSites().contains(each))
+                    .resolve(enrolled::size)
+                    .job()));
     now(core.jobs().submit(both.job(), both.fallbacks(), both.openKeys(), "operator lead"));
     return both;
   }
@@ -760,7 +765,11 @@ class LostSitesTest {
                         HeadRules.Pooling.FAMILY)))
             .base(base)
             .build();
-    Submission open = new Submission(job.resolved(model, null, () -> 2), List.of(), job.openKeys());
+    Submission open =
+        new Submission(
+            job.resolved(model, null, () -> 2),
+            List.of(),
+            StatedJob.parse(yaml.getBytes(StandardCharsets.UTF_8), "the job").openKeys());
     now(core.jobs().submit(open.job(), open.fallbacks(), open.openKeys(), "operator lead"));
     timer.advance(1_000);
     return open;

@@ -15,6 +15,8 @@ import io.tributary.cli.progress.LiveLine;
 import io.tributary.cli.progress.PageLink;
 import io.tributary.cli.worker.PageWorker;
 import io.tributary.common.analysis.report.AnalysisReport;
+import io.tributary.common.base.ExplainedYaml;
+import io.tributary.common.base.JobMethod;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
@@ -25,18 +27,16 @@ import io.tributary.common.time.Durations;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.CoordinatorProcess;
 import io.tributary.coordinator.CoordinatorServer;
+import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.DataCoverage;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.store.SpoolEncryption;
-import io.tributary.training.jobs.StoredJobs;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -88,7 +88,10 @@ final class CoordinatorCommand extends Noun {
             "Discard updates that are damaged on disk, and request them again. Otherwise the coordinator lists them and does not start.")
     private boolean discardDamaged;
 
-    @Option(names = "--print-config", description = "Print the effective configuration and end.")
+    @Option(
+        names = "--print-config",
+        description =
+            "Print the effective configuration and end. For --job, it says where each value came from.")
     private boolean printConfig;
 
     @Option(names = "--open", description = "Open the live page in a browser.")
@@ -108,16 +111,17 @@ final class CoordinatorCommand extends Noun {
     public Integer call() {
       CoordinatorConfig stated = CoordinatorConfig.read(config);
       CoordinatorConfig coordinator = keepSpools ? stated.withKeptSpools() : stated;
-      Optional<JobSpec> spelled =
+      Optional<Submission> submission =
           Optional.ofNullable(job).map(file -> DefaultCohort.atStart(file, coordinator, err()));
+      Optional<JobSpec> spelled = submission.map(Submission::job);
       if (printConfig) {
         PrintWriter out = out();
         out.println("# " + config);
         out.print(ConfigReader.toYaml(coordinator));
-        spelled.ifPresent(
+        submission.ifPresent(
             each -> {
               out.println("# " + job);
-              out.print(ConfigReader.toYaml(each));
+              out.print(ExplainedYaml.of(each.stated().orElseThrow(), each.job()));
             });
         out.flush();
         return 0;
@@ -127,14 +131,14 @@ final class CoordinatorCommand extends Noun {
       } else {
         CtrlC.advise("Run the same command again, and unfinished jobs resume where they were.");
       }
-      Optional<Submission> submission = spelled.map(spec -> StoredJobs.withFallbacks(job, spec));
+      submission.stream()
+          .flatMap(each -> JobMethod.warnings(each.stated().orElseThrow(), each.job()).stream())
+          .forEach(line -> err().println(BestRound.WARNING + line));
       Optional<JobSummary> summary =
-          CoordinatorProcess.run(
+          CoordinatorProcess.runBody(
               coordinator,
               new CoordinatorServer.StartOptions(discardDamaged, CrashPoint.NONE),
-              spelled,
-              submission.map(Submission::fallbacks).orElse(List.of()),
-              submission.map(Submission::openKeys).orElse(Set.of()),
+              submission.map(Submission::toJson),
               Clock.systemUTC(),
               server -> {
                 PageWorker.serve(server);

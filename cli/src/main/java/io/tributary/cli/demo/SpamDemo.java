@@ -16,6 +16,7 @@ import io.tributary.common.job.Scores;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.older.OlderClones;
 import io.tributary.common.runtime.ResidentMemory;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.time.Durations;
@@ -30,7 +31,6 @@ import io.tributary.simulation.LocalFederation;
 import io.tributary.simulation.LoopbackPort;
 import io.tributary.simulation.ManagedProcess;
 import io.tributary.training.TrainingEngine;
-import io.tributary.training.jobs.JobChanges;
 import io.tributary.training.pretrained.ImportOptions;
 import io.tributary.training.pretrained.PretrainedImport;
 import io.tributary.training.pretrained.PretrainedModel;
@@ -155,7 +155,7 @@ public final class SpamDemo extends Demo<SpamResult> {
   /** The shipped job with the encoder's own tokenizer, whose file differs between hub and jar. */
   static JobSpec statedJob(Path distribution, Path imported) {
     String tokenizer = new ModelDirectory(imported).description().textConfig().tokenizer();
-    return JobChanges.apply(
+    return OlderClones.apply(
         JobSpec.read(distribution.resolve("examples/jobs/spam.yaml")),
         List.of(),
         Map.of("model.tokenizer", "'" + tokenizer + "'"));

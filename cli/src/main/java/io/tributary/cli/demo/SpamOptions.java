@@ -2,7 +2,7 @@ package io.tributary.cli.demo;
 
 import io.tributary.common.config.Checks;
 import io.tributary.common.job.JobSpec;
-import io.tributary.training.jobs.JobChanges;
+import io.tributary.common.older.OlderClones;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -116,7 +116,7 @@ public final class SpamOptions extends DemoOptions {
     Map<String, String> changes = new TreeMap<>(tune.changes());
     changes.put("model.initial-weights", "'" + weights + "'");
     int quorum = Math.max(1, there - SPARE_SITES);
-    return JobChanges.apply(
+    return OlderClones.apply(
         job.with(seed, rounds(), job.round().withCohort(there, quorum)), List.of(), changes);
   }
 }

@@ -113,7 +113,7 @@ final class AnalysisDraft {
     }
     TreeRules usual = TreeRules.DEFAULT;
     lines.add(
-        "trees: {count: %s, max-depth: %s, learning-rate: %s, validation: %s}  # docs/reference/trees.md"
+        "# trees: {count: %s, max-depth: %s, learning-rate: %s, validation: %s}  # the defaults: docs/reference/trees.md"
             .formatted(usual.count(), usual.maxDepth(), usual.learningRate(), usual.validation()));
   }
 

@@ -48,8 +48,7 @@ final class ChatDraft {
 # A draft: read it before it goes anywhere. Every site and the coordinator will see it.
 # Longer conversations are cut off at context-length tokens. See docs/how-to/chat.md
 name: %s
-rounds: 5
-model: {from: %s, context-length: %d, tuning: {kind: lora}}
+model: {from: %s, context-length: %d}
 """
             .formatted(
                 jobName, FineTuningDraft.modelName(model == null ? DEFAULT_MODEL : model), context)

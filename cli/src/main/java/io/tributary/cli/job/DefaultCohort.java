@@ -1,23 +1,25 @@
 package io.tributary.cli.job;
 
 import io.tributary.certs.SiteRegister;
+import io.tributary.common.base.StatedJob;
+import io.tributary.common.base.Submission;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.tls.PeerIdentity;
-import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.JobReader;
-import io.tributary.coordinator.SiteView;
+import io.tributary.coordinator.internal.views.BegunJobs;
 import io.tributary.coordinator.store.ImportedModels;
 import io.tributary.coordinator.store.StoredFallbacks;
 import io.tributary.training.jobs.JobFiles;
-import io.tributary.training.jobs.StoredJobs;
+import io.tributary.training.jobs.StatedJobs;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -32,52 +34,43 @@ public final class DefaultCohort {
    * For one that is about to start: the sites of its authority, unless the job is in its home
    * already and has its number.
    */
-  public static JobSpec atStart(Path job, CoordinatorConfig coordinator, PrintWriter notes) {
-    JobSpec today =
-        JobFiles.read(
-            job,
-            () ->
-                earlier(
-                        JobFiles.read(job, () -> enrolled(coordinator)).name(),
-                        Path.of(coordinator.home()))
-                    .orElseGet(() -> said(enrolled(coordinator), notes)));
-    return StoredJobs.continued(
-        job,
-        StoredJobs.startingFrom(job, today, () -> startOf(today, coordinator)),
-        name -> JobReader.of(Path.of(coordinator.home())).spec(name));
+  public static Submission atStart(Path file, CoordinatorConfig coordinator, PrintWriter notes) {
+    StatedJob stated = StatedJobs.read(file);
+    Path home = Path.of(coordinator.home());
+    return StatedJobs.submission(
+        stated,
+        () ->
+            earlier(stated.keys().path("name").asText(), home)
+                .orElseGet(() -> said(enrolled(coordinator), notes)),
+        job -> startOf(job, coordinator),
+        BegunJobs.like(stated, () -> JobReader.of(home)));
   }
 
   /**
    * For one that runs: its connected sites, or those of its authority if that is on this machine
    * and has more.
    */
-  public static JobSpec atSubmission(
-      Path job, Supplier<AdminClient> coordinator, Optional<Path> config, PrintWriter notes) {
-    JobSpec today =
-        JobFiles.read(
-            job,
-            () -> {
-              int connected =
-                  (int) coordinator.get().sites().stream().filter(SiteView::connected).count();
-              return said(
-                  Math.max(
-                      connected,
-                      config
-                          .map(CoordinatorConfig::read)
-                          .map(DefaultCohort::enrolled)
-                          .orElse(JobFiles.DEFAULT_SITES)),
-                  notes);
-            });
-    JobSpec fitted =
-        StoredJobs.startingFrom(
-            job,
-            today,
-            () ->
-                config
-                    .map(CoordinatorConfig::read)
-                    .flatMap(here -> startOf(today, here))
-                    .or(() -> startOf(today, coordinator.get())));
-    return StoredJobs.continued(job, fitted, name -> coordinator.get().spec(name));
+  static Submission atSubmission(
+      StatedJob stated,
+      Supplier<JobReader> jobs,
+      LongSupplier connectedSites,
+      Optional<Path> config,
+      PrintWriter notes) {
+    Optional<CoordinatorConfig> here = config.map(CoordinatorConfig::read);
+    return StatedJobs.submission(
+        stated,
+        () -> {
+          long connected = connectedSites.getAsLong();
+          return said(
+              Math.max(
+                  (int) connected,
+                  here.map(DefaultCohort::enrolled).orElse(JobFiles.DEFAULT_SITES)),
+              notes);
+        },
+        job ->
+            here.flatMap(coordinator -> startOf(job, coordinator))
+                .or(() -> startOf(job, jobs.get())),
+        BegunJobs.like(stated, jobs));
   }
 
   private static Optional<ModelConfig> startOf(JobSpec job, CoordinatorConfig coordinator) {
@@ -85,7 +78,7 @@ public final class DefaultCohort {
   }
 
   /** From another machine, only the models of jobs can be found. */
-  private static Optional<ModelConfig> startOf(JobSpec job, AdminClient coordinator) {
+  private static Optional<ModelConfig> startOf(JobSpec job, JobReader coordinator) {
     return coordinator.jobs().stream()
         .filter(earlier -> job.model().initialWeights().equals(earlier.modelDigest()))
         .findFirst()

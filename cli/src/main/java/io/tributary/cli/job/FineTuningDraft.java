@@ -77,14 +77,13 @@ public final class FineTuningDraft {
     # A draft: read it before it goes anywhere. Every site and the coordinator will see it.
     # %s. See docs/how-to/%s.md
     name: %s
-    rounds: %d
-    model: {from: %s, tuning: {kind: lora}}
+
+    model: {from: %s}
     """
             .formatted(
                 advice(objective),
                 objective == Objective.CLASSIFICATION && !pairs ? "fine-tuning" : "text-tasks",
                 validName(name, from, sites),
-                objective == Objective.TOKEN_CLASSIFICATION ? 8 : 3,
                 modelName(model == null ? DEFAULT_MODEL : model))
         + keys;
   }

@@ -73,7 +73,6 @@ final class ImageDraft {
         # A draft: read it before it goes anywhere. Every site and the coordinator will see it.
         # %s. See docs/how-to/images.md
         name: %s
-        rounds: 3
         # head-only encodes each image once. lora also adapts the encoder: it takes much
         # longer, and helps most with images that are unlike photographs.
         model: {from: %s, tuning: {kind: head-only}}

@@ -6,6 +6,8 @@ import io.tributary.cli.Verb;
 import io.tributary.cli.options.CoordinatorQuestion;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.analysis.report.AnalysisReport;
+import io.tributary.common.base.JobMethod;
+import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
@@ -25,6 +27,8 @@ import io.tributary.coordinator.JobReader;
 import io.tributary.coordinator.JobResult;
 import io.tributary.coordinator.JobSheet;
 import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.SiteView;
+import io.tributary.coordinator.internal.views.BegunJobs;
 import io.tributary.coordinator.internal.views.JobResults;
 import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.coordinator.job.BestRound;
@@ -32,7 +36,7 @@ import io.tributary.coordinator.job.DataCoverage;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.store.DeletedJobs;
 import io.tributary.training.jobs.JobChanges;
-import io.tributary.training.jobs.StoredJobs;
+import io.tributary.training.jobs.StatedJobs;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -42,6 +46,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -151,6 +156,7 @@ final class JobCommand extends Noun {
       line.accept("reference", job.reference());
       line.accept("data set", job.dataset());
       line.accept("sites", job.sites() == null ? null : String.join(", ", job.sites()));
+      line.accept("method", JobMethod.name(job).orElse(null));
     }
 
     /** Sets a job going, and follows it if that is wanted. */
@@ -216,19 +222,21 @@ final class JobCommand extends Noun {
       return JobWatch.exitCode(job.job());
     }
 
-    final Submission read(Path job) {
-      return StoredJobs.withFallbacks(
-          job,
-          DefaultCohort.atSubmission(job, this::coordinator, Optional.ofNullable(config), err()));
+    final Submission resolve(StatedJob stated) {
+      return resolve(
+          stated, () -> coordinator().sites().stream().filter(SiteView::connected).count());
+    }
+
+    final Submission resolve(StatedJob stated, LongSupplier connectedSites) {
+      return DefaultCohort.atSubmission(
+          stated, this::jobs, connectedSites, Optional.ofNullable(config), err());
     }
 
     final JobView submit(Submission submission) {
       JobSpec job = submission.job();
       return coordinator()
-          .submit(
-              job,
-              submission.fallbacks(),
-              submission.openKeys(),
+          .submitBody(
+              submission.toJson(),
               bytes ->
                   LiveLine.show(
                       "uploading the base model: %d of %d MB"
@@ -263,11 +271,20 @@ final class JobCommand extends Noun {
 
     @Override
     public Integer call() {
-      Submission submission = read(job);
+      Submission submission = resolve(StatedJobs.read(job));
       JobSpec spec = submission.job();
       Map<String, SiteCheck> checks =
           coordinator().check(spec, submission.fallbacks(), submission.openKeys());
       long able = checks.values().stream().filter(check -> check.refusal() == null).count();
+      JobSpec chosen =
+          submission.fallbacks().isEmpty()
+              ? spec
+              : coordinator().choice(spec, submission.fallbacks()).orElse(spec);
+      // The keys of the JSON are the sites, so these lines stand beside it.
+      PrintWriter notes = output.json() ? err() : out();
+      JobMethod.name(chosen).ifPresent(name -> notes.println("method: " + name));
+      JobMethod.warnings(submission.stated().orElseThrow(), chosen)
+          .forEach(line -> notes.println(BestRound.WARNING + line));
       output.print(
           checks,
           out -> {
@@ -304,7 +321,7 @@ final class JobCommand extends Noun {
 
     @Override
     public Integer call() {
-      return start(waiting, () -> submit(read(job)));
+      return start(waiting, () -> submit(resolve(StatedJobs.read(job))));
     }
   }
 
@@ -417,6 +434,7 @@ final class JobCommand extends Noun {
       name = "clone",
       description = {
         "Submit a copy of a job, with changes; or print that copy.",
+        "The changes act like edits of the job's file, so its defaults follow them.",
         "With --from-head the copy starts from the job's newest model."
       },
       footer = {
@@ -454,7 +472,8 @@ final class JobCommand extends Noun {
 
     @Option(
         names = "--print",
-        description = "Print the job's YAML and submit nothing. Needs no running coordinator.")
+        description =
+            "Print the job's YAML with all its defaults, and submit nothing. Needs no running coordinator.")
     private boolean print;
 
     @Mixin private WaitOptions waiting;
@@ -463,19 +482,37 @@ final class JobCommand extends Noun {
     public Integer call() {
       Usage.require(!print || !waiting.wanted, "--print submits nothing: leave out --wait");
       JobReader jobs = jobs();
-      JobSpec stored = jobs.spec(source);
-      Submission original =
-          print || stored.model().base() == null
-              ? new Submission(stored, List.of())
-              : new Submission(
-                  stored, coordinator().fallbacks(source), coordinator().openKeys(source));
-      Submission job = JobChanges.apply(original, unset, changes(jobs));
+      Submission stored = stored(jobs);
+      Submission job =
+          JobChanges.clone(
+              stored,
+              unset,
+              changes(jobs),
+              edited -> {
+                StatedJob stated =
+                    fromHead
+                        ? edited.continuing(stored.stated().orElseThrow(), stored.job())
+                        : edited;
+                return print ? resolve(stated, stored.job().round()::cohort) : resolve(stated);
+              },
+              warning -> err().println(BestRound.WARNING + OneLine.ofEach(warning)));
       if (print) {
         out().print(ConfigReader.toYaml(job.job()));
         out().flush();
         return 0;
       }
       return start(waiting, () -> submit(job));
+    }
+
+    private Submission stored(JobReader jobs) {
+      Submission stored = BegunJobs.named(source, jobs);
+      return print || stored.job().model().base() == null
+          ? stored
+          : new Submission(
+              stored.job(),
+              coordinator().fallbacks(source),
+              coordinator().openKeys(source),
+              stored.stated());
     }
 
     private Map<String, String> changes(JobReader jobs) {

@@ -152,15 +152,11 @@ public final class JobDraft {
         # is not known yet when a prediction is needed. All keys: docs/reference/tables.md
         # %s
         name: %s
-        rounds: 20
-        keep: best  # the finished model is that of the round with the best validation loss
         data:
-          held-out-share: 0.2  # of each site's rows: never trained on, they evaluate the model
           features:  # gap: what an empty cell becomes; without it, its row is left out
             %s
           label: {name: %s, %s
-        model: {preset: %s}  # or mlp, with a tenth of these learning rates
-        local: {learning-rate: 0.05, final-learning-rate: 0.005, batch-size: 64, steps: 20}
+        model: {preset: %s}  # or mlp
         round: {cohort: %s}  # how many sites
         """
             .formatted(

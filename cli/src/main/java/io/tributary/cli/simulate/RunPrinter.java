@@ -6,6 +6,7 @@ import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Table;
+import io.tributary.common.base.JobMethod;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
@@ -66,6 +67,7 @@ final class RunPrinter implements RunListener {
           "the column %s names the sites and is a feature too, so every prediction will need it. For a model that serves other sites, remove it from data.features"
               .formatted(OneLine.of(rows.siteColumn())));
     }
+    JobMethod.name(job).ifPresent(name -> out.println("The method is " + name + "."));
     display =
         new SimulationDisplay(
             out,

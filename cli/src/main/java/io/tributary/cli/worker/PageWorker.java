@@ -1,6 +1,7 @@
 package io.tributary.cli.worker;
 
 import io.tributary.cli.Distribution;
+import io.tributary.common.base.Submission;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
@@ -11,12 +12,13 @@ import io.tributary.common.system.NativeFailure;
 import io.tributary.coordinator.CoordinatorServer;
 import io.tributary.coordinator.form.Draft;
 import io.tributary.coordinator.store.HomeBases;
+import io.tributary.coordinator.store.ImportedModels;
 import io.tributary.coordinator.workbench.Order;
 import io.tributary.coordinator.workbench.WorkerProcess;
 import io.tributary.coordinator.workbench.WorkerProcess.Event;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.jobs.JobFiles;
-import io.tributary.training.jobs.StoredJobs;
+import io.tributary.training.jobs.StatedJobs;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
@@ -27,6 +29,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.slf4j.LoggerFactory;
 
@@ -157,11 +160,16 @@ public final class PageWorker {
     progress.accept("Asking the hub for the base model…");
     JobFiles.reportTo(
         line -> progress.accept("The coordinator " + line.replace(": 0 of 0 MB", "")));
-    JobSpec job = JobFiles.fromUntrustedYaml(order.yaml(), Draft.SOURCE, order::sites);
+    Submission submission =
+        StatedJobs.submission(
+            StatedJobs.fromUntrustedYaml(order.yaml(), Draft.SOURCE),
+            order::sites,
+            ImportedModels.of(Path.of(order.home()))::startOf,
+            Optional.empty());
+    JobSpec job = submission.job();
     if (job.model().base() != null) {
       new HomeBases(Path.of(order.home())).require(job.model().base());
     }
-    return new String(
-        StoredJobs.withFallbacks(order.yaml(), Draft.SOURCE, job).toJson(), StandardCharsets.UTF_8);
+    return new String(submission.toJson(), StandardCharsets.UTF_8);
   }
 }

@@ -35,16 +35,6 @@ final class ImageKeys {
         || data.path(PATIENT_IDS).asBoolean();
   }
 
-  /** Fills the keys that are open as an earlier model has them. */
-  static void fillFrom(VisionRules earlier, ObjectNode data) {
-    if (earlier.wholeImage() != null) {
-      UnresolvedJob.fill(data, WHOLE_IMAGE, true);
-    }
-    if (earlier.window() != null) {
-      UnresolvedJob.fill(data, WINDOW, earlier.window());
-    }
-  }
-
   /** Takes a job that has its base model. */
   static void moveIntoBase(ObjectNode job, String source) {
     if (!(job.get("data") instanceof ObjectNode data)) {

@@ -2,17 +2,19 @@ package io.tributary.common.base;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.util.RawValue;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
+import io.tributary.common.job.internal.keys.JobKeys;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -26,14 +28,17 @@ import org.slf4j.LoggerFactory;
  * @param fallbacks for ever older releases
  * @param openKeys those of {@link #COHORT} and {@link #QUORUM} that the file leaves to the
  *     coordinator
+ * @param stated empty from an older release, and for a job that a program has built
  */
 @NullMarked
-public record Submission(JobSpec job, List<JobSpec> fallbacks, Set<String> openKeys) {
+public record Submission(
+    JobSpec job, List<JobSpec> fallbacks, Set<String> openKeys, Optional<StatedJob> stated) {
   public static final String COHORT = "round.cohort";
   public static final String QUORUM = "round.quorum";
 
   private static final String OPEN_KEYS = "open-keys";
   private static final String KEY = "fallbacks";
+  private static final String STATED = "stated";
   private static final int MAX_FALLBACKS = 16;
 
   /** Drops the fallbacks that change nothing. */
@@ -57,6 +62,11 @@ public record Submission(JobSpec job, List<JobSpec> fallbacks, Set<String> openK
     }
   }
 
+  /** For a job whose stated keys are not known. */
+  public Submission(JobSpec job, List<JobSpec> fallbacks, Set<String> openKeys) {
+    this(job, fallbacks, openKeys, Optional.empty());
+  }
+
   /** For a job that states its cohort and quorum. */
   public Submission(JobSpec job, List<JobSpec> fallbacks) {
     this(job, fallbacks, Set.of());
@@ -64,7 +74,12 @@ public record Submission(JobSpec job, List<JobSpec> fallbacks, Set<String> openK
 
   /** Whether the job alone says everything. */
   public boolean isPlain() {
-    return fallbacks.isEmpty() && openKeys.isEmpty();
+    return fallbacks.isEmpty() && openKeys.isEmpty() && stated.isEmpty();
+  }
+
+  /** Returns it as release f0be87fc reads it. */
+  public Submission withoutStatedKeys() {
+    return new Submission(job, fallbacks, openKeys);
   }
 
   /** Whether the cohort is every site that accepts the job. */
@@ -88,7 +103,7 @@ public record Submission(JobSpec job, List<JobSpec> fallbacks, Set<String> openK
     int quorum = openKeys.contains(QUORUM) ? found.quorum() : job.round().quorum();
     List<JobSpec> all =
         choices().stream().map(each -> withCohort(each, found.cohort(), quorum)).toList();
-    return new Submission(all.get(0), all, openKeys);
+    return new Submission(all.get(0), all, openKeys, stated);
   }
 
   /** Returns a job with these numbers, or unchanged if its other keys do not allow them. */
@@ -113,24 +128,37 @@ public record Submission(JobSpec job, List<JobSpec> fallbacks, Set<String> openK
     if (isPlain()) {
       return job.toJson();
     }
-    ObjectNode keys = tree(job);
+    ObjectNode keys = JobKeys.of(job);
     ObjectNode all = keys.objectNode();
-    all.putArray(KEY).addAll(fallbacks.stream().map(other -> patch(keys, tree(other))).toList());
+    all.putArray(KEY)
+        .addAll(fallbacks.stream().map(other -> patch(keys, JobKeys.of(other))).toList());
     openKeys.stream().sorted().forEach(all.putArray(OPEN_KEYS)::add);
+    stated.ifPresent(known -> all.putRawValue(STATED, new RawValue(known.toJson())));
     all.setAll(keys);
-    return all.toString().getBytes(StandardCharsets.UTF_8);
+    byte[] json = all.toString().getBytes(StandardCharsets.UTF_8);
+    if (json.length > ConfigReader.MAX_CONFIG_BYTES && stated.isPresent()) {
+      LoggerFactory.getLogger(Submission.class)
+          .warn(
+              "The job is too long to be sent with its stated keys, so a clone will keep its defaults.");
+      return withoutStatedKeys().toJson();
+    }
+    return json;
   }
 
   /** Reads {@link #toJson}, or the YAML of a job. */
   public static Submission read(byte[] text, String source) {
     if (!new String(text, StandardCharsets.UTF_8).startsWith("{\"" + KEY + "\":")) {
-      return new Submission(ConfigReader.readYamlText(text, JobSpec.class, source), List.of());
+      JobSpec job = ConfigReader.readYamlText(text, JobSpec.class, source); // refuses model.from
+      return new Submission(job, List.of(), Set.of(), Optional.of(StatedJob.parse(text, source)));
     }
     ObjectNode keys = ConfigReader.readJson(text, ObjectNode.class, source);
     JsonNode open = Objects.requireNonNullElse(keys.remove(OPEN_KEYS), keys.arrayNode());
     if (!open.isArray()) {
       throw UserErrorException.usage(source + ": open-keys must be a list");
     }
+    Optional<StatedJob> stated =
+        Optional.ofNullable(keys.remove(STATED))
+            .map(json -> StatedJob.fromJson(json.toString(), source));
     JsonNode patches = keys.remove(KEY);
     if (!patches.isArray()
         || patches.size() > MAX_FALLBACKS
@@ -140,23 +168,18 @@ public record Submission(JobSpec job, List<JobSpec> fallbacks, Set<String> openK
               .formatted(source, MAX_FALLBACKS));
     }
     return new Submission(
-        spec(keys, source),
-        patches.valueStream().map(patch -> spec(patched(keys.deepCopy(), patch), source)).toList(),
-        open.valueStream().map(JsonNode::asText).collect(Collectors.toSet()));
+        JobKeys.job(keys, source),
+        patches
+            .valueStream()
+            .map(patch -> JobKeys.job(patched(keys.deepCopy(), patch), source))
+            .toList(),
+        open.valueStream().map(JsonNode::asText).collect(Collectors.toSet()),
+        stated);
   }
 
   /** Names the keys that a fallback changes. */
   public List<String> changedKeys(JobSpec fallback) {
-    return names("", patch(tree(job), tree(fallback)));
-  }
-
-  private static List<String> names(String prefix, JsonNode patch) {
-    List<String> names = new ArrayList<>();
-    for (Map.Entry<String, JsonNode> key : patch.properties()) {
-      String name = prefix + key.getKey();
-      names.addAll(key.getValue().isObject() ? names(name + ".", key.getValue()) : List.of(name));
-    }
-    return names;
+    return JobKeys.names(patch(JobKeys.of(job), JobKeys.of(fallback))).toList();
   }
 
   private static ObjectNode patch(ObjectNode from, ObjectNode to) {
@@ -192,14 +215,5 @@ public record Submission(JobSpec job, List<JobSpec> fallbacks, Set<String> openK
       }
     }
     return keys;
-  }
-
-  private static ObjectNode tree(JobSpec job) {
-    return ConfigReader.readJson(job.toJson(), ObjectNode.class, "the job");
-  }
-
-  private static JobSpec spec(JsonNode keys, String source) {
-    return ConfigReader.readJson(
-        keys.toString().getBytes(StandardCharsets.UTF_8), JobSpec.class, source);
   }
 }

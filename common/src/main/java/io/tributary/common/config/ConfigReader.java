@@ -184,7 +184,9 @@ public final class ConfigReader {
         // A plain tree of YAML has lost how texts such as 007 were written.
         JsonNode whole = yaml == null ? tree : YamlTree.read(bytes, source, type);
         boolean unusedChanged = complete.test(whole);
-        return readJson(whole.toString().getBytes(StandardCharsets.UTF_8), type, source);
+        tree = whole;
+        bytes = whole.toString().getBytes(StandardCharsets.UTF_8);
+        mapper = JSON;
       }
       T read = mapper.readValue(bytes, type);
       try {

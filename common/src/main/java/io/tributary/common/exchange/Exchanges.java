@@ -11,10 +11,6 @@ public final class Exchanges {
   /** The outcome in the record of the head that was solved before round 1. */
   public static final String SOLVED = "solved";
 
-  /** Refuses a job that asks for a solved head in vain. */
-  public static final String CANNOT_SOLVE =
-      "local.head is solved, which needs a new head on model.from and plain FedAvg, without DP-SGD, bounds or server momentum: leave it out, or see docs/design/solved-head.md";
-
   private Exchanges() {}
 
   /** Whether a job solves its head. */

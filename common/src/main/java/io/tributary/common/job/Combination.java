@@ -3,19 +3,14 @@ package io.tributary.common.job;
 import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.algorithm.Algorithm;
 import io.tributary.common.algorithm.Algorithm.Need;
-import io.tributary.common.algorithm.Custom;
 import io.tributary.common.algorithm.FedAvg;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.ServerRules;
 import io.tributary.common.algorithm.UnweightedMean;
 import io.tributary.common.algorithm.UpdateRules;
 import io.tributary.common.algorithm.WeightedMean;
-import io.tributary.common.analysis.SumFormat;
 import io.tributary.common.config.Kinds;
-import io.tributary.common.head.HeadShape;
-import io.tributary.common.head.LastLayer;
-import io.tributary.common.model.ModelConfig;
-import io.tributary.common.model.TuningRules;
+import io.tributary.common.job.internal.keys.HeadObstacles;
 
 /** Refuses an algorithm, personal tensors or an encoding together with what does not fit them. */
 record Combination(
@@ -147,23 +142,10 @@ record Combination(
     }
   }
 
-  /**
-   * Whether nothing here needs the head to be trained by local steps. Exact sums have no bounds.
-   */
-  boolean allowsSolvedHead(ModelConfig config, DataRules data) {
-    return LastLayer.of(config)
-            .filter(last -> last.shape().size() <= HeadShape.MAX_COEFFICIENTS)
-            .isPresent()
-        && (privacy == null || privacy.protect() != PrivacyRules.Protect.RECORD)
-        && aggregation.equals(AggregationRules.UNBOUNDED)
-        && update.clippingNorm() == null
-        && algorithm instanceof FedAvg
-        && !Custom.isIn(aggregation, server)
-        && server.optimizer().stateVectors() == 0
-        && model.personal() == null
-        && !update.encoding().feedsErrorBack()
-        && round.cohort() <= SumFormat.MAX_SITES
-        && (data.augment() == null || model.tuning().kind() != TuningRules.Kind.HEAD_ONLY);
+  boolean allowsSolvedHead(DataRules data) {
+    return new HeadObstacles(model, data, round, update, aggregation, server, privacy, algorithm)
+        .first()
+        .isEmpty();
   }
 
   private boolean isDefaultOrNone(Object bound) {

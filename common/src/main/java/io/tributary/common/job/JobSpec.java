@@ -400,7 +400,7 @@ public record JobSpec(
             privacy,
             evaluate);
     combination.requireFit();
-    if (local.head() != null && (rounds == 0 || !combination.allowsSolvedHead(config, data))) {
+    if (local.head() != null && (rounds == 0 || !combination.allowsSolvedHead(data))) {
       // So a copy of a job that gets noise or bounds can never send exact sums.
       local = Kinds.with(local, "head", null);
     }

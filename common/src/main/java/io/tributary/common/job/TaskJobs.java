@@ -4,10 +4,12 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.algorithm.UpdateRules;
-import io.tributary.common.algorithm.internal.StatedWeight;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.ReadAs;
+import io.tributary.common.job.internal.keys.JobKeys;
+import io.tributary.common.job.internal.keys.TableDefaults;
+import io.tributary.common.older.marks.StatedMarks;
 import io.tributary.common.time.Timeout;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -19,7 +21,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * Jobs as the release b11c14c knew them: with {@code task} in place of {@code objective}, with
@@ -62,21 +63,10 @@ public final class TaskJobs {
 
     @Override
     public boolean completeYaml(JsonNode stated) {
-      boolean written = !hasAllDefaults(stated);
-      boolean markedTime = written && Timeout.mark(stated.path("round"), key -> true);
-      boolean markedWeight = written && StatedWeight.mark(stated);
-      return complete(stated) || markedTime || markedWeight;
-    }
-
-    /**
-     * Whether the keys are a copy of a stored job, which is what every release's commands submit.
-     */
-    private static boolean hasAllDefaults(JsonNode job) {
-      return job.has("seed")
-          && (job.has("analysis")
-              || Stream.of("data", "update", "aggregation", "server").allMatch(job::has))
-          && Kinds.parameters(RoundRules.builder().cohort(1).build()).keySet().stream()
-              .allMatch(job.path("round")::has);
+      boolean written = !JobKeys.hasAllDefaults(stated);
+      boolean marked = written && StatedMarks.mark(stated, key -> true);
+      boolean filled = !TableDefaults.fillIn(stated).isEmpty();
+      return complete(stated) || marked || filled;
     }
 
     @Override
@@ -132,9 +122,9 @@ public final class TaskJobs {
     return withOldDefaults(job, bound -> !usual.get(bound).equals(asked.get(bound)));
   }
 
-  /** Earlier releases lowered the weight that {@link StatedWeight} keeps. */
+  /** Earlier releases lowered the weight that {@link StatedMarks} keeps. */
   private static JobSpec withWeightOf(JobSpec begun, JobSpec job) {
-    if (!job.masksUpdates() || job.update().maxWeight() != StatedWeight.STORED) {
+    if (!job.masksUpdates() || job.update().maxWeight() != StatedMarks.WEIGHT) {
       return job;
     }
     JobSpec lowered =

@@ -1,9 +1,6 @@
 package io.tributary.common.time;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.Objects;
-import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -11,9 +8,8 @@ import org.jspecify.annotations.Nullable;
  * The times under a job's {@code round} that are firm if the job states them, and that give way to
  * a slow or absent site if it does not.
  *
- * <p>A stored job has all defaults filled in, and older sites refuse any new key. So a stated time
- * that equals a default is read with one more millisecond. That mark takes it to the coordinator,
- * which keeps it beside the stored job, so that the job's digest does not change.
+ * <p>A job that travels without its stated keys has one more millisecond where a stated time equals
+ * a default. The coordinator stores the job without that mark, so its digest does not change.
  */
 @NullMarked
 public enum Timeout {
@@ -61,21 +57,5 @@ public enum Timeout {
   /** Returns the time that a stored value stands for. */
   public long millis(long stored) {
     return isDefault(stored - 1, true) ? stored - 1 : stored;
-  }
-
-  /** Marks the stated times among the keys of {@code round}. Returns whether any has changed. */
-  public static boolean mark(JsonNode round, Predicate<String> isStated) {
-    boolean changed = false;
-    for (Timeout timeout : values()) {
-      JsonNode value = round.path(timeout.key);
-      if (value.isIntegralNumber()
-          && value.canConvertToLong()
-          && timeout.isDefault(value.asLong(), true)
-          && isStated.test(timeout.key)) {
-        ((ObjectNode) round).put(timeout.key, timeout.marked(value.asLong()));
-        changed = true;
-      }
-    }
-    return changed;
   }
 }

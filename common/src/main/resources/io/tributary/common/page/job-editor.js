@@ -5,13 +5,13 @@ import {confirmed} from './confirm.js';
 import {button, el, form, say} from './dom.js';
 import {JobForm} from './job-form.js';
 
-/** @typedef {{yaml: string, fetches?: string, problems: import('./job-form.js').Problem[]}} Draft */
+/** @typedef {{yaml: string, fetches?: string, resolved?: string, problems: import('./job-form.js').Problem[]}} Draft */
 
 const QUIET_MILLIS = 250;
 
 /**
  * What this tab held before a reload. The YAML is there only if it was edited.
- * @returns {{template?: string, values?: Record<string, import('./job-form.js').Values>, yaml?: string, formless?: boolean}}
+ * @returns {{template?: string, values?: Record<string, import('./job-form.js').Values>, yaml?: string, formless?: boolean, stated?: string}}
  */
 const savedDraft = () => JSON.parse(sessionStorage.getItem(DRAFT_KEY) ?? '{}');
 
@@ -26,6 +26,7 @@ export class JobEditor {
   #timer = 0;
   #forms;
   #form;
+  #stated = savedDraft().stated;
 
   /**
    * @param {import('./job-form.js').Template[]} templates
@@ -58,8 +59,13 @@ export class JobEditor {
     for (const each of this.#forms) each.offer(catalogue);
   }
 
-  /** Shows a job that no form has written. @param {string} yaml */
-  edit(yaml) {
+  /**
+   * Shows a job that no form has written.
+   * @param {string} yaml
+   * @param {string} [stated] what the coordinator has stored of the job that it copies
+   */
+  edit(yaml, stated) {
+    this.#stated = stated;
     this.#yaml.value = yaml;
     this.#hideForm(true);
     this.#setEdited(true);
@@ -93,6 +99,7 @@ export class JobEditor {
 
   async #discard() {
     if (!await confirmed('Go back to the form?', 'Your changes to the YAML are lost.', 'Discard the changes')) return;
+    this.#stated = undefined;
     this.#hideForm(false);
     this.#setEdited(false);
     this.#form.controls[0].focus();
@@ -122,6 +129,7 @@ export class JobEditor {
       values: Object.fromEntries(this.#forms.map(each => [each.template.id, each.typed()])),
       yaml: this.#edited ? this.#yaml.value : undefined,
       formless: this.#fields.hidden,
+      stated: this.#stated,
     }));
   }
 
@@ -129,7 +137,7 @@ export class JobEditor {
     clearTimeout(this.#timer);
     const asked = this.#changes;
     /** @type {Draft} */
-    const draft = await post('v1/drafts', this.#edited ? {yaml: this.#yaml.value} : this.#form.request());
+    const draft = await post('v1/drafts', this.#edited ? {yaml: this.#yaml.value, stated: this.#stated} : this.#form.request());
     if (asked === this.#changes) this.#show(draft); // else it is about an older text
     return draft;
   }

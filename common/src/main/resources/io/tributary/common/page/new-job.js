@@ -32,9 +32,11 @@ export async function open(place, signal, wish) {
   await refresh(signal);
   const original = wish.get('new');
   if (!original) return;
-  const yaml = await call(jobPath(original) + '/yaml').catch(error => '# ' + reason(error));
+  const written = await call(jobPath(original) + '/stated').catch(error => ({yaml: '# ' + reason(error)}));
+  const yaml = written.yaml ?? '# Its stated keys were not stored, so the defaults below do not follow your changes.\n'
+    + await call(jobPath(original) + '/yaml').catch(error => '# ' + reason(error));
   if (signal.aborted) return;
-  editor.edit(`# A copy of ${original}. It starts afresh.\nname: ${original}-2\n` + yaml.replace(/^(name: .*|---)\n/gm, ''));
+  editor.edit(`# A copy of ${original}. It starts afresh.\nname: ${original}-2\n` + yaml.replace(/^(name: .*|---)\n/gm, ''), written.stated);
   history.replaceState(null, '', '#new');
   typed = true;
 }
@@ -51,7 +53,7 @@ function build(place, templates) {
   async function resolved() {
     typed = true; // the view must outlast a look at another
     const draft = await editor.valid();
-    if (!draft?.fetches) return draft?.yaml;
+    if (!draft?.fetches) return draft?.resolved ?? draft?.yaml;
     const {result} = await activity.task('v1/drafts/resolve', draft.yaml);
     if ((await editor.valid())?.yaml !== draft.yaml) throw new Error('You changed the job meanwhile, so nothing was sent. Press the button again.');
     return result;

@@ -2,7 +2,11 @@ package io.tributary.coordinator.form;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.tributary.common.base.StatedJob;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.older.EarlierDefaults;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -14,15 +18,41 @@ import org.jspecify.annotations.Nullable;
  * A job that is being written, and what the job reader says of it.
  *
  * @param fetches the base model that must come from the hub before the job can be submitted
+ * @param resolved what to submit for a copy whose base model the coordinator has
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
-public record Draft(String yaml, @Nullable String fetches, List<Problem> problems) {
+public record Draft(
+    String yaml, @Nullable String fetches, List<Problem> problems, @Nullable String resolved) {
   /** How messages call a draft. */
   public static final String SOURCE = "the job";
 
   /** What is wrong, and the key of the form's field if it is about one. */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Problem(@Nullable String field, String message) {}
+
+  private Draft(String yaml, @Nullable String fetches, List<Problem> problems) {
+    this(yaml, fetches, problems, null);
+  }
+
+  /** Checks the edited keys of an earlier job, on that job's checkpoint if they still fit it. */
+  public static Draft ofCopy(String yaml, StatedJob original, int sites, Set<String> taken) {
+    try {
+      StatedJob stated =
+          StatedJob.parse(yaml.getBytes(StandardCharsets.UTF_8), SOURCE).knowing(original);
+      if (stated.pretrained() == null) {
+        return ofYaml(yaml, taken);
+      }
+      JobSpec job = stated.resolve(() -> sites).job();
+      DraftReader.requireNew(job, taken);
+      return new Draft(
+          yaml,
+          null,
+          List.of(),
+          new String(EarlierDefaults.withFallbacks(stated, job).toJson(), StandardCharsets.UTF_8));
+    } catch (UserErrorException e) {
+      return new Draft(yaml, null, List.of(new Problem(null, String.valueOf(e.getMessage()))));
+    }
+  }
 
   /** Checks a job as it was typed or pasted; {@code taken} has the names of earlier jobs. */
   public static Draft ofYaml(String yaml, Set<String> taken) {

@@ -77,7 +77,7 @@ final class DraftReader {
     return job.from();
   }
 
-  private static void requireNew(JobSpec job, Set<String> taken) {
+  static void requireNew(JobSpec job, Set<String> taken) {
     if (taken.contains(job.name())) {
       throw UserErrorException.refused(
           "name is " + job.name() + ", which an earlier job has: choose another");

@@ -4,7 +4,9 @@ import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.UnweightedMean;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.head.HeadSolver;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.KebabCase;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.coordinator.round.Attendance;
 import java.util.ArrayList;
@@ -28,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 public final class DataCoverage {
   private final JobSpec job;
+  private Optional<String> unsolved = Optional.empty();
   private final Map<String, Long> sizes = new TreeMap<>();
   private final Map<String, BitSet> trainedIn = new TreeMap<>(); // rounds, from 0
   private final Set<String> seen = new HashSet<>();
@@ -50,6 +53,14 @@ public final class DataCoverage {
       record.heldOut().sites().forEach(site -> seen.add(site.site()));
     }
     record.sites().forEach(site -> seen.add(site.site()));
+    if (record.outcome().equals(Exchanges.SOLVED)
+        && KebabCase.of(HeadSolver.Phase.CUT_SHORT).equals(record.headSolve())) {
+      unsolved =
+          Optional.of(
+              "The rounds trained the head, which is weaker at unequal sites: "
+                  + record.reason()
+                  + ".");
+    }
     if (record.outcome().equals(Exchanges.SOLVED)) {
       record.sites().stream()
           .filter(site -> site.state().equals("folded"))
@@ -158,7 +169,7 @@ public final class DataCoverage {
 
   /** Says what the rounds so far have not read, and which sites did not count in full. */
   public List<String> shortfalls() {
-    List<String> lines = new ArrayList<>();
+    List<String> lines = new ArrayList<>(unsolved.stream().toList());
     if (!applies() || trainedIn.isEmpty()) {
       return cutWeights().stream().toList();
     }

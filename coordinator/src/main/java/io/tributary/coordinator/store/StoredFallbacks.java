@@ -1,10 +1,12 @@
 package io.tributary.coordinator.store;
 
-import io.tributary.common.base.StatedTimes;
+import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
+import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.older.StatedTimes;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.coordinator.ledger.JobRow;
 import java.io.IOException;
@@ -14,11 +16,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
+import org.slf4j.LoggerFactory;
 
 /**
  * The fallbacks that jobs were submitted with: {@code fallbacks/RUN.json} in a home. Where a job
  * has taken one, {@code RUN.txt} says why. {@code RUN.times} lists the times that a job states
- * although they equal a default. The job that counts is always the ledger's.
+ * although they equal a default. {@code RUN.stated} holds its {@link StatedJob}. The job that
+ * counts is always the ledger's.
  */
 @NullMarked
 public final class StoredFallbacks {
@@ -29,8 +33,32 @@ public final class StoredFallbacks {
   }
 
   public void keep(JobRow row, Submission submission) {
-    if (!submission.isPlain()) {
-      write(row.runId() + ".json", submission.toJson());
+    if (!submission.withoutStatedKeys().isPlain()) {
+      write(row.runId() + ".json", submission.withoutStatedKeys().toJson());
+    }
+    submission.stated().ifPresent(stated -> keepStated(row.runId(), stated));
+  }
+
+  public void keepStated(String runId, StatedJob stated) {
+    byte[] json = stated.toJson().getBytes(StandardCharsets.UTF_8);
+    if (json.length <= ConfigReader.MAX_CONFIG_BYTES) { // or it could not be read again
+      write(runId + ".stated", json);
+    }
+  }
+
+  /** Returns a job's stated keys. No round rests on them, so a damaged file only warns. */
+  public Optional<StatedJob> stated(JobRow row) {
+    String name = row.runId() + ".stated";
+    try {
+      return read(name)
+          .map(
+              json ->
+                  StatedJob.fromJson(
+                      new String(json, StandardCharsets.UTF_8),
+                      directory.resolve(name).toString()));
+    } catch (UserErrorException e) {
+      LoggerFactory.getLogger(StoredFallbacks.class).warn("{}", e.getMessage());
+      return Optional.empty();
     }
   }
 

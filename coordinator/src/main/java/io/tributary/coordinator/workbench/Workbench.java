@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.access.Role;
 import io.tributary.common.audit.Audit;
+import io.tributary.common.base.StatedJob;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.http.Exchange;
@@ -113,6 +114,16 @@ public final class Workbench implements AutoCloseable {
   private Answer check(Route.Call call) throws IOException {
     JsonNode asked = json(call);
     Set<String> taken = federation.jobNames();
+    if (asked.hasNonNull("stated")) {
+      StatedJob original = StatedJob.fromJson(asked.get("stated").asText(), "the request");
+      return Answer.of(
+          200,
+          Draft.ofCopy(
+              asked.path("yaml").asText(),
+              original,
+              Math.max(sites(), enrolments.expected()),
+              taken));
+    }
     return Answer.of(
         200,
         asked.has("yaml")

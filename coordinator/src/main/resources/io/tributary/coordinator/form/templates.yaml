@@ -25,7 +25,7 @@
         - {value: token-classification, label: Named entities}
     - {key: data.classes, label: Classes, type: list, hint: 'As in the sites’ data, with commas: routine, urgent. Of two classes, the second is the positive one. Put a name with a comma in double quotes.', when: {objective: [classification, multi-label]}}
     - {key: data.entities, label: Entity types, type: list, hint: 'With commas: DRUG, DOSE', when: {objective: [token-classification]}}
-    - &rounds {key: rounds, label: Rounds, type: number, value: 10, hint: How often the sites’ updates are averaged.}
+    - &rounds {key: rounds, label: Rounds, type: number, optional: true, hint: How often the sites’ updates are averaged. The default suits the task.}
     - &tuning
       key: model.tuning.kind
       label: What is trained
@@ -209,19 +209,20 @@
     - {key: data.label.classes, label: Classes, type: list, hint: 'With commas: healthy, ill. Of two classes, the second is the positive one. Put a name with a comma in double quotes.', when: {model.preset: [logistic-regression, mlp]}}
     - {key: data.label.range, label: Label range, type: range, hint: Such as 0 to 60., when: {model.preset: [linear-regression]}}
     - {key: data.features, label: Features, type: features, offers: columns, hint: 'Give a category its levels (no, yes), and a number its usual range (20 to 90). “If missing” is imputed for empty cells.'}
-    - {key: rounds, label: Rounds, type: number, value: 20, hint: How often the sites’ updates are averaged.}
+    - *rounds
     - key: keep
       label: Model to keep
       type: choice
-      value: best
-      hint: An MLP soon overfits a small table.
-      when: {model.preset: [mlp], privacy.protect: ['']}
+      optional: true
+      advanced: true
+      when: {privacy.protect: ['']}
       choices:
+        - {value: '', label: The default}
         - {value: best, label: Lowest validation loss}
         - {value: last, label: Last round}
-    - {key: local.steps, label: Steps per round, type: number, value: 20, advanced: true}
-    - {key: local.learning-rate, label: Learning rate, type: number, value: '0.02', advanced: true}
-    - {key: local.batch-size, label: Batch size, type: number, value: 64, advanced: true}
+    - {key: local.steps, label: Steps per round, type: number, optional: true, advanced: true}
+    - {key: local.learning-rate, label: Learning rate, type: number, optional: true, advanced: true}
+    - {key: local.batch-size, label: Batch size, type: number, optional: true, advanced: true}
     - *protect
     - *epsilon
     - *delta

@@ -4,7 +4,7 @@ import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.algorithm.Algorithm;
 import io.tributary.common.algorithm.Custom;
 import io.tributary.common.algorithm.ServerRules;
-import io.tributary.common.base.TunedDefaults;
+import io.tributary.common.base.StatedJob;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.Exchanges;
@@ -33,6 +33,11 @@ public record ServerFunctions(
         ConfigReader.bytesOf(file), ServerFunctions.class, file.toString());
   }
 
+  /** A solved head would pass by functions that choose the sites or work on their updates. */
+  public boolean needTrainedHead() {
+    return select != null || serverStep != null || seeUpdates();
+  }
+
   boolean seeUpdates() {
     return aggregate != null || onUpdates != null;
   }
@@ -42,7 +47,7 @@ public record ServerFunctions(
    *
    * @throws UserErrorException if the job states something that they would undo
    */
-  public JobSpec into(JobSpec job) {
+  public JobSpec into(JobSpec job, StatedJob stated) {
     refuse(Custom.isIn(job.aggregation(), job.server()), Custom.ONLY_SIMULATED);
     refuse(
         job.analysis() != null,
@@ -59,8 +64,7 @@ public record ServerFunctions(
     refuse(
         test != null && job.model().personal() != null,
         "test= does not go with model.personal: only the sites have whole models; leave it out");
-    // A solved head would pass by functions that choose the sites or look at their updates.
-    JobSpec named = select != null || seeUpdates() ? Exchanges.without(job) : job;
+    JobSpec named = needTrainedHead() ? Exchanges.without(job) : job;
     if (aggregate != null) {
       refuse(
           job.needs(Algorithm.Need.NOTE) || job.needs(Algorithm.Need.PLAIN_MEAN),
@@ -75,8 +79,7 @@ public record ServerFunctions(
     }
     if (serverStep != null) {
       refuse(
-          !job.server().equals(ServerRules.DEFAULT)
-              && !(TunedDefaults.followsData(job) && job.server().equals(TunedDefaults.SERVER)),
+          !job.server().equals(ServerRules.DEFAULT) && stated.choseServerOf(job),
           "the job states server, and server_step= would replace it: leave one of them out");
       named = named.withServer(ServerRules.of(new Custom(serverStep)));
     }

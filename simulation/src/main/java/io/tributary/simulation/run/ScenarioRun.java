@@ -1,6 +1,10 @@
 package io.tributary.simulation.run;
 
+import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.analysis.methods.AnalysisState;
+import io.tributary.common.base.JobMethod;
+import io.tributary.common.base.StatedJob;
+import io.tributary.common.base.Submission;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ExternalConfig;
@@ -10,6 +14,7 @@ import io.tributary.common.store.ScratchDirectory;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.usage.Require;
 import io.tributary.coordinator.JobReader;
+import io.tributary.coordinator.internal.views.BegunJobs;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.simulation.virtual.AnalysisPreview;
@@ -32,7 +37,7 @@ import io.tributary.simulation.virtual.TestSet;
 import io.tributary.simulation.virtual.TrainerProcesses;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.jobs.JobFiles;
-import io.tributary.training.jobs.StoredJobs;
+import io.tributary.training.jobs.StatedJobs;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -48,6 +53,7 @@ public final class ScenarioRun {
   private final RunListener listener;
   private final ScenarioData data;
   private final List<String> warnings = new ArrayList<>();
+  private Optional<StatedJob> written = Optional.empty(); // once the job is resolved
 
   public ScenarioRun(Scenario scenario, Path job, RunListener listener) {
     this.scenario = scenario;
@@ -125,20 +131,40 @@ public final class ScenarioRun {
         "--test does not go with model.external: leave it out");
   }
 
+  /** The options that defaults depend on count as stated, except in a run of an earlier release. */
+  private Submission submission(Path out, int sites) {
+    StatedJob stated = StatedJobs.read(job);
+    Optional<Submission> begun =
+        BegunJobs.like(stated, () -> JobReader.of(out.resolve("coordinator")));
+    if (stated.pretrained() != null && begun.map(run -> run.stated().isPresent()).orElse(true)) {
+      if (scenario.rounds != null) {
+        stated =
+            stated.edited(
+                List.of(),
+                Map.of("rounds", scenario.rounds.toString()),
+                "--rounds",
+                job + " with --rounds");
+      }
+      if (scenario.functions != null && scenario.functions.needTrainedHead()) {
+        stated = stated.implying(LocalTraining.Head.TRAINED);
+      }
+    }
+    return StatedJobs.submission(
+        stated,
+        () -> sites,
+        any ->
+            Optional.ofNullable(scenario.initialWeights)
+                .map(weights -> new ModelDirectory(weights).description().config()),
+        begun);
+  }
+
   private SimulationOptions resolve(
       Path out, @Nullable Integer workers, @Nullable SimulatedData rows) throws IOException {
     int sites = data.sites();
     Partition partition = data.partition();
-    JobSpec stated =
-        StoredJobs.continued(
-            job,
-            StoredJobs.startingFrom(
-                job,
-                JobFiles.read(job, () -> sites),
-                () ->
-                    Optional.ofNullable(scenario.initialWeights)
-                        .map(weights -> new ModelDirectory(weights).description().config())),
-            name -> JobReader.of(out.resolve("coordinator")).spec(name));
+    Submission submission = submission(out, sites);
+    written = submission.stated();
+    JobSpec stated = submission.job();
     if (rows != null) {
       rows = rows.forRun(stated, partition, out, this::warn);
     }
@@ -151,7 +177,7 @@ public final class ScenarioRun {
                   .toList();
       stated = NamedSites.among(stated, names, this::warn);
     }
-    if (rows != null && FittedContext.applies(stated, job)) {
+    if (rows != null && FittedContext.applies(stated, written.orElseThrow())) {
       stated = rows.fitContext(stated, workers == null ? 1 : workers, out, listener::warning);
     }
     JobSpec fitted =
@@ -164,7 +190,9 @@ public final class ScenarioRun {
             scenario.cohort,
             scenario.quorum);
     return new SimulationOptions(
-        scenario.functions == null ? fitted : scenario.functions.into(fitted),
+        scenario.functions == null
+            ? fitted
+            : scenario.functions.into(fitted, written.orElseThrow()),
         rows == null ? data.runningText() : rows,
         data.name(rows == null),
         sites,
@@ -210,10 +238,11 @@ public final class ScenarioRun {
       Workers.requireRoom(options.job(), options.workers());
     }
 
+    JobMethod.warnings(written.orElseThrow(), options.job()).forEach(this::warn);
     DataWarnings.tell(options.data().warnings(options), listener::warning);
 
     Map<String, List<String>> refusals = AnalysisPreview.check(options, this::warn);
-    SimulationResult result = Simulation.run(options, listener.begins(options), cluster);
+    SimulationResult result = Simulation.run(options, listener.begins(options), cluster, written);
     ModelDirectory model =
         CoordinatorHome.job(out.resolve("coordinator"), stated.name()).modelDirectory();
     RunOutcome.OnTest onTest = null;

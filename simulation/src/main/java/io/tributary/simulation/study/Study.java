@@ -3,10 +3,10 @@ package io.tributary.simulation.study;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tributary.client.data.DataFiles;
-import io.tributary.common.base.StatedTimes;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.older.StatedTimes;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Sha256;

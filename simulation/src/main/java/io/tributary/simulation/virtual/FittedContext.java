@@ -5,8 +5,7 @@ import io.tributary.client.data.TextDataset;
 import io.tributary.client.data.TextDatasets;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.internal.data.Datasets;
-import io.tributary.common.base.UnresolvedJob;
-import io.tributary.common.config.ConfigReader;
+import io.tributary.common.base.StatedJob;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.BaseModel;
@@ -40,12 +39,11 @@ public final class FittedContext {
    * Whether the data may choose. It never does under DP-SGD: the length would tell of its longest
    * record.
    */
-  public static boolean applies(JobSpec job, Path file) {
+  public static boolean applies(JobSpec job, StatedJob stated) {
     return !job.protectsRecords()
         && job.model().initialWeights() == null
-        && UnresolvedJob.of(ConfigReader.bytesOf(file), file.toString())
-            .filter(stated -> !stated.statesContextLength())
-            .isPresent();
+        && stated.states("model.from")
+        && !stated.states("model.context-length");
   }
 
   /**

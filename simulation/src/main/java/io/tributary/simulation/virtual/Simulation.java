@@ -6,6 +6,8 @@ import io.tributary.certs.Validity;
 import io.tributary.client.ClientPorts;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.common.algorithm.FoldHook;
+import io.tributary.common.base.StatedJob;
+import io.tributary.common.base.Submission;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
@@ -29,6 +31,7 @@ import io.tributary.common.tls.SiteName;
 import io.tributary.common.tls.TlsMaterial;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.coordinator.CoordinatorCore;
+import io.tributary.coordinator.internal.scheduling.ServedJobs;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.DataCoverage;
 import io.tributary.coordinator.job.JobSummary;
@@ -53,6 +56,7 @@ import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -93,6 +97,7 @@ public final class Simulation {
   private final SimulationOptions options;
   private final SimulationListener audience;
   private final JobSpec job;
+  private final Optional<StatedJob> stated;
   private final Optional<Cluster> cluster;
   private Optional<ClusterDriver> driver = Optional.empty();
   private final long startNanos = System.nanoTime();
@@ -106,7 +111,11 @@ public final class Simulation {
   private static final class Time extends VirtualTime implements Timer {}
 
   private Simulation(
-      SimulationOptions options, SimulationListener audience, Optional<Cluster> cluster) {
+      SimulationOptions options,
+      SimulationListener audience,
+      Optional<Cluster> cluster,
+      Optional<StatedJob> stated) {
+    this.stated = stated;
     this.cluster = cluster;
     this.options = options;
     this.audience = audience;
@@ -135,9 +144,19 @@ public final class Simulation {
   public static SimulationResult run(
       SimulationOptions options, SimulationListener audience, Optional<Cluster> cluster)
       throws IOException {
+    return run(options, audience, cluster, Optional.empty());
+  }
+
+  /** The same with the job's stated keys, which a new run stores. */
+  public static SimulationResult run(
+      SimulationOptions options,
+      SimulationListener audience,
+      Optional<Cluster> cluster,
+      Optional<StatedJob> stated)
+      throws IOException {
     cluster.ifPresent(any -> ClusterDriver.requireFit(options));
     try {
-      return new Simulation(options, audience, cluster).run();
+      return new Simulation(options, audience, cluster, stated).run();
     } catch (UncheckedIOException e) {
       throw UserErrorException.failed(
           OneLine.of(e.getCause()) + ". With --out, the same command goes on when that is mended",
@@ -302,7 +321,8 @@ public final class Simulation {
   private SimulationResult play(
       CoordinatorCore core, Time time, VirtualFleet fleet, WorkerPool workers) {
     core.start();
-    var submitted = core.jobs().submitOrGoOn(job);
+    var submitted =
+        ((ServedJobs) core.jobs()).submitOrGoOn(new Submission(job, List.of(), Set.of(), stated));
     CompletableFuture<JobSummary> ended =
         submitted.thenCompose(view -> core.jobs().ended(job.name()));
     fleet.startAll();

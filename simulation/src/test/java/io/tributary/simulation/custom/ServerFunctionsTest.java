@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tributary.common.algorithm.Custom;
+import io.tributary.common.base.StatedJob;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
@@ -31,7 +32,7 @@ class ServerFunctionsTest {
 
   @Test
   void theStoredJobNamesTheFunctionsInPlaceOfFedAvg() {
-    JobSpec stored = JobSpec.fromJson(BOTH.into(job("")).toJson());
+    JobSpec stored = JobSpec.fromJson(BOTH.into(job(""), StatedJob.copyOf(job(""))).toJson());
     assertThat(stored.aggregation().rule()).isEqualTo(new Custom("vote"));
     assertThat(stored.server().optimizer()).isEqualTo(new Custom("Nesterov"));
   }
@@ -39,7 +40,9 @@ class ServerFunctionsTest {
   @Test
   void anObserverLeavesTheJobAsItIs() {
     JobSpec job = job("algorithm: {name: scaffold}");
-    assertThat(new ServerFunctions("unused", null, null, "print", null, null, null).into(job))
+    assertThat(
+            new ServerFunctions("unused", null, null, "print", null, null, null)
+                .into(job, StatedJob.copyOf(job)))
         .isEqualTo(job);
   }
 
@@ -54,7 +57,7 @@ class ServerFunctionsTest {
         "aggregation: {rule: custom, function: other} | leave it out of the job"
       })
   void nothingThatAJobStatesIsSilentlyReplaced(String stated, String why) {
-    assertThatThrownBy(() -> BOTH.into(job(stated)))
+    assertThatThrownBy(() -> BOTH.into(job(stated), StatedJob.copyOf(job(stated))))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining(why);
   }
@@ -64,11 +67,12 @@ class ServerFunctionsTest {
     JobSpec masked = job("").withMasks();
     for (ServerFunctions curious :
         List.of(BOTH, new ServerFunctions("unused", null, null, "print", null, null, null))) {
-      assertThatThrownBy(() -> curious.into(masked)).hasMessageContaining("secure aggregation");
+      assertThatThrownBy(() -> curious.into(masked, StatedJob.copyOf(masked)))
+          .hasMessageContaining("secure aggregation");
     }
     assertThat(
             new ServerFunctions("unused", null, "step", null, null, null, null)
-                .into(masked)
+                .into(masked, StatedJob.copyOf(masked))
                 .masksUpdates())
         .isTrue();
   }
@@ -77,10 +81,11 @@ class ServerFunctionsTest {
   void aRuleSelectsOnlyWhereNoOtherSitesAreNeeded() {
     ServerFunctions selects = new ServerFunctions("unused", null, null, null, "worst", null, null);
     JobSpec plain = job("");
-    assertThat(selects.into(plain)).isEqualTo(plain);
-    assertThatThrownBy(() -> selects.into(plain.withMasks()))
+    assertThat(selects.into(plain, StatedJob.copyOf(plain))).isEqualTo(plain);
+    assertThatThrownBy(() -> selects.into(plain.withMasks(), StatedJob.copyOf(plain.withMasks())))
         .hasMessageContaining("privacy.masked");
     JobSpec wide = plain.with(plain.seed(), 1, Kinds.with(plain.round(), "over-selection", 2.0));
-    assertThatThrownBy(() -> selects.into(wide)).hasMessageContaining("round.over-selection");
+    assertThatThrownBy(() -> selects.into(wide, StatedJob.copyOf(wide)))
+        .hasMessageContaining("round.over-selection");
   }
 }

@@ -164,14 +164,14 @@ class RoundProgramContractTest extends VirtualFederation {
 
   /** Each program, and each way in which a site answers. */
   static Stream<Arguments> programs() {
-    Set<Object> kinds =
+    Set<Object> variants =
         Set.of(
-            RoundKind.SERVER_STATE,
-            RoundKind.DP_SGD,
-            RoundKind.ADAPTERS,
-            RoundKind.ANALYSIS,
-            RoundKind.STATISTICS);
-    return RoundKind.all().filter(each -> kinds.contains(each.get()[0]));
+            RoundKind.TRAINING,
+            RoundKind.SITE_STATE,
+            RoundKind.LATE_WORK,
+            RoundKind.BEST_MODEL,
+            RoundKind.SOLVED_HEAD);
+    return RoundKind.all().filter(each -> !variants.contains(each.get()[0]));
   }
 
   private static Path recorded(RoundKind kind, boolean masked) {

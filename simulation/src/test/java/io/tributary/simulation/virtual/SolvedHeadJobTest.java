@@ -12,6 +12,7 @@ import io.tributary.common.exchange.Stage;
 import io.tributary.common.head.LastLayer;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.older.OlderClones;
 import io.tributary.common.program.Payload;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.program.SolvingProgram;
@@ -24,13 +25,13 @@ import io.tributary.coordinator.internal.reports.LiveSheet;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.RoundRecord;
+import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.ModelRow;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.store.LogReplay;
 import io.tributary.coordinator.store.SpoolEncryption;
 import io.tributary.training.TrainingEngine;
-import io.tributary.training.jobs.JobChanges;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -226,6 +227,8 @@ class SolvedHeadJobTest extends VirtualFederation {
     assertCompletesAndReplays();
     assertNeverOpened(incomplete);
     assertThat(offered.get(incomplete + 1)).isEqualTo(Stage.training(1));
+    assertThat(new JobViews(ledger, directory, JobRow::shownState).notes(row(), List::of))
+        .anyMatch(note -> note.matches("The rounds trained the head.*a site was lost.*"));
     ModelDirectory kept = CoordinatorHome.job(directory, "job").modelDirectory();
     LastLayer last = Exchanges.layer(row().spec());
     try (FloatFile before = FloatFile.open(kept.weightsFile(models().get(incomplete)))) {
@@ -339,7 +342,7 @@ class SolvedHeadJobTest extends VirtualFederation {
   @Test
   void aCloneWithDpSgdSendsNoSumsEvenIfACensusIsOffered() throws IOException {
     JobSpec job =
-        JobChanges.apply(
+        OlderClones.apply(
             job(LORA, false),
             List.of("local.epochs", "local.site-steps", "keep"),
             Map.of(

@@ -1,11 +1,8 @@
 package io.tributary.training.jobs;
 
-import io.tributary.common.base.NewDefault;
-import io.tributary.common.base.UnresolvedJob;
-import io.tributary.common.config.Kinds;
+import io.tributary.common.base.Pretrained;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.model.Architecture;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.HeadRules.Pooling;
@@ -20,25 +17,13 @@ import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import io.tributary.training.pretrained.internal.formats.SourceFiles;
 import io.tributary.training.torch.TorchImport;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/**
- * Chooses what the classifier of a pretrained encoder reads: as the job says, or as the checkpoint
- * was trained.
- */
+/** Reads from an encoder's checkpoint how it was trained to pool its tokens. */
 @NullMarked
 final class HeadPooling {
-  private static final Logger LOG = LoggerFactory.getLogger(HeadPooling.class);
-  private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
   private static final String SETTINGS = "1_Pooling/config.json";
   private static final Map<String, Pooling> MODES =
       Map.of(
@@ -55,50 +40,19 @@ final class HeadPooling {
 
   private HeadPooling() {}
 
-  static BaseImport forJob(BaseImport imported, UnresolvedJob job) {
-    boolean asReleased =
-        job.pooling() == null
-            && (job.startsFromWeights() || !job.takes(NewDefault.SENTENCE_POOLING))
-            && !imported.model().base().classifier();
-    return chosen(imported, asReleased ? Pooling.FAMILY : job.pooling());
-  }
-
-  /** The model with its pooling. A trained head is replaced if the job states another one. */
-  static BaseImport chosen(BaseImport imported, @Nullable Pooling stated) {
-    if (imported.model().stack() != Stack.ENCODER || VisionRules.of(imported.model()).isPresent()) {
-      return imported;
-    }
-    BaseImport base = restored(imported);
+  /** Returns what an import tells of its head. Its tokens are not read. */
+  static Pretrained of(BaseImport imported) {
+    boolean encoder =
+        imported.model().stack() == Stack.ENCODER && VisionRules.of(imported.model()).isEmpty();
+    BaseImport base = encoder ? restored(imported) : imported;
     TransformerConfig model = base.model();
-    if (model.head().perToken()) {
-      return base;
-    }
-    Pooling trained = asTrained(model.base());
-    Pooling pooling = stated == null ? trained : stated;
-    boolean keepsHead = model.base().classifier() && pooling == trained;
-    if (model.base().classifier() && !keepsHead) {
-      warnOnce(
-          "model.head.pooling is %s, but the trained head of %s reads %s, so a new head starts from chance: leave the key out to keep the trained one"
-              .formatted(pooling, model.base(), trained));
-    } else if (stated == null && pooling == Pooling.FAMILY && embedsSentences(model.base())) {
-      warnOnce(
-          "%s was trained to embed sentences, but this architecture's new head reads only the first token: model.head.pooling: mean may learn better, though it cannot be exported"
-              .formatted(model.base()));
-    }
-    BaseModel under = Kinds.with(model.base(), "classifier", keepsHead);
-    if (under.architecture() != null) {
-      under = Kinds.with(under, "architecture", withHead(under.architecture(), pooling, keepsHead));
-    }
-    return new BaseImport(
-        model.edit().base(under).head(Kinds.with(model.head(), "pooling", pooling)).build(),
-        base.classes());
-  }
-
-  /** One command reads its job several times. */
-  private static void warnOnce(String warning) {
-    if (WARNED.add(warning)) {
-      LOG.warn("{}", warning);
-    }
+    boolean pools = encoder && !model.head().perToken();
+    return new Pretrained(
+        model,
+        base.classes(),
+        pools ? asTrained(model.base()) : null,
+        pools && embedsSentences(model.base()),
+        Pretrained.Tokens.NONE);
   }
 
   private static boolean embedsSentences(BaseModel base) {
@@ -126,21 +80,6 @@ final class HeadPooling {
         .map(Map.Entry::getValue)
         .min(Comparator.naturalOrder())
         .orElse(Pooling.MEAN);
-  }
-
-  /** Of transformers' head, direct pooling uses only the last layer. */
-  private static Architecture withHead(Architecture all, Pooling pooling, boolean keepsHead) {
-    List<Architecture.Tensor> used = new ArrayList<>();
-    for (Architecture.Tensor tensor : all.tensors()) {
-      if (tensor.name().startsWith(all.output() + ".")) {
-        used.add(keepsHead ? tensor : Kinds.with(tensor, "role", Architecture.Role.NEW));
-      } else if (pooling == Pooling.FAMILY
-          || (tensor.role() != Architecture.Role.NEW
-              && tensor.role() != Architecture.Role.CLASSIFIER)) {
-        used.add(tensor);
-      }
-    }
-    return new Architecture(all.type(), all.positions(), all.output(), used);
   }
 
   private static BaseImport restored(BaseImport imported) {

@@ -1,21 +1,19 @@
 package io.tributary.training.jobs;
 
-import io.tributary.common.base.KnownFallbacks;
+import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.ConfigReader;
-import io.tributary.common.config.Kinds;
 import io.tributary.common.history.Histories;
 import io.tributary.common.history.ModelHistory;
 import io.tributary.common.history.Origin;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.Objective;
 import io.tributary.common.model.ModelDirectory;
-import io.tributary.training.chat.ChatFormats;
+import io.tributary.common.older.EarlierDefaults;
+import io.tributary.common.older.KnownFallbacks;
 import io.tributary.training.hub.Hub;
 import io.tributary.training.hub.Snapshot;
 import io.tributary.training.peft.AdapterConfig;
 import io.tributary.training.pretrained.BaseImport;
-import io.tributary.training.pretrained.ChatFiles;
 import io.tributary.training.pretrained.internal.formats.LetterCase;
 import io.tributary.training.torch.TorchImport;
 import java.nio.charset.StandardCharsets;
@@ -102,32 +100,10 @@ public final class JobFiles {
 
   private static JobSpec resolve(
       byte[] yaml, String source, IntSupplier sites, Function<UnresolvedJob, BaseImport> bases) {
-    UnresolvedJob job = UnresolvedJob.of(yaml, source).orElse(null);
-    if (job == null) {
-      return ConfigReader.readYamlText(yaml, JobSpec.class, source);
-    }
-    BaseImport base = bases.apply(job);
-    JobSpec resolved = resolve(job, base, sites);
-    KnownFallbacks.keep(
-        resolved, today -> StoredJobs.withFallbacks(Optional.of(job), any -> base, today));
+    StatedJob stated = StatedJobs.withCheckpoint(StatedJob.parse(yaml, source), bases);
+    JobSpec resolved = stated.resolve(sites).job();
+    KnownFallbacks.keep(resolved, today -> EarlierDefaults.withFallbacks(stated, today));
     return resolved;
-  }
-
-  static JobSpec resolve(UnresolvedJob job, BaseImport imported, IntSupplier sites) {
-    BaseImport base = HeadPooling.forJob(imported, job);
-    JobSpec resolved = job.resolved(ChatFormats.resolved(base.model(), job), base.classes(), sites);
-    return TrainedTokens.addTo(
-        job.leavesBeginTokenOpen() ? withBeginToken(resolved) : resolved, job);
-  }
-
-  /**
-   * The key is set only where it changes something, so that older sites can take all other jobs.
-   */
-  private static JobSpec withBeginToken(JobSpec job) {
-    return job.objective() == Objective.LANGUAGE_MODEL
-            && ChatFiles.of(job.model().base()).tokenizer().addsBeginToken()
-        ? Kinds.with(job, "data", Kinds.with(job.data(), "begin-token", true))
-        : job;
   }
 
   static Optional<Path> local(UnresolvedJob job, Path directory) {

@@ -66,8 +66,8 @@ public final class MergedBase {
     return model
         .edit()
         .base(
-            HeadPooling.chosen(of(ours, name, null, model.head().kind()), model.head().pooling())
-                .model()
+            HeadPooling.of(of(ours, name, null, model.head().kind()))
+                .pooledBy(model.head().pooling())
                 .base())
         .head(Kinds.create(HeadRules.class, head))
         .build();

@@ -3,7 +3,6 @@ package io.tributary.coordinator.internal.admin;
 import io.tributary.common.access.Role;
 import io.tributary.common.access.Visitor;
 import io.tributary.common.audit.Audit;
-import io.tributary.common.base.StatedTimes;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
@@ -14,8 +13,10 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.TaskJobs;
 import io.tributary.common.job.internal.JobStudy;
 import io.tributary.common.job.internal.ShownState;
+import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.older.StatedTimes;
 import io.tributary.common.page.PageServer.Answer;
 import io.tributary.common.page.Route;
 import io.tributary.common.store.Sha256;
@@ -51,6 +52,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
@@ -65,6 +67,8 @@ import java.util.function.Function;
  * GET  /v1/jobs/NAME           {@link JobDetails}
  * GET  /v1/jobs/NAME/spec      the job itself, as canonical JSON; /yaml: as the text of a file
  * GET  /v1/jobs/NAME/fallbacks  the job with its fallbacks, as a {@link Submission}
+ * GET  /v1/jobs/NAME/stated     its stated keys as YAML, and as a {@link StatedJob}
+ * POST /v1/choice               the job or fallback that the sites' releases allow now
  * GET  /v1/jobs/NAME/history   the {@link HistoryFile} of its model
  * GET  /v1/jobs/NAME/rounds/N   some records from the N-th on; none after the last
  * GET  /v1/jobs/NAME/result    {@link JobResult} of a completed analysis
@@ -93,6 +97,7 @@ final class AdminApi {
   private static final long CHANGE_TIMEOUT_MILLIS = 5_000;
 
   private final Jobs jobs;
+  private final BiFunction<Submission, String, CompletableFuture<JobView>> submit;
   private final Sites sites;
   private final AdminServer.Books books;
   private final HomeBases bases;
@@ -101,9 +106,15 @@ final class AdminApi {
   private final Map<BaseModel, CompletableFuture<HomeBases.Upload>> settling =
       new ConcurrentHashMap<>();
 
-  AdminApi(Jobs jobs, Sites sites, AdminServer.Books books, AwaitedUploads awaited) {
+  AdminApi(
+      Jobs jobs,
+      BiFunction<Submission, String, CompletableFuture<JobView>> submit,
+      Sites sites,
+      AdminServer.Books books,
+      AwaitedUploads awaited) {
     this.awaited = awaited;
     this.jobs = jobs;
+    this.submit = submit;
     this.sites = sites;
     this.books = books;
     this.bases = new HomeBases(books.home());
@@ -126,6 +137,7 @@ final class AdminApi {
         Route.look("/v1/jobs/NAME/spec", call -> spec(call, TaskJobs::withBothKeys), all),
         Route.look("/v1/jobs/NAME/yaml", call -> spec(call, ConfigReader::toYaml), all),
         Route.look("/v1/jobs/NAME/fallbacks", call -> fallbacks(call.name()), operator),
+        Route.look("/v1/jobs/NAME/stated", call -> spec(call, this::stated), all),
         Route.look("/v1/jobs/NAME/tensors", call -> spec(call, AdminApi::tensors), watchers),
         Route.look("/v1/jobs/NAME/rounds/N", call -> rounds(call.name(), call.number()), watchers),
         Route.look("/v1/jobs/NAME/history", call -> history(call.name()), watchers),
@@ -147,6 +159,10 @@ final class AdminApi {
         Route.action("/v1/weights", call -> settleWeights(submission(call.body()).job()), operator),
         Route.upload("/v1/weights/NAME/bytes/N", this::appendWeights, operator),
         Route.action("/v1/check", call -> check(submission(call.body())), operator),
+        Route.query(
+            "/v1/choice",
+            call -> seen(sites.choice(submission(call.body())).thenApply(JobKeys::of)),
+            operator),
         Route.look("/v1/sites", call -> seen(sites.list()), watchers),
         Route.action(
             "/v1/sites/NAME/eject", call -> seen(sites.eject(new SiteName(call.name()))), operator),
@@ -220,6 +236,14 @@ final class AdminApi {
   private Answer fallbacks(String job) {
     byte[] json = new StoredFallbacks(books.home()).of(views().named(job)).toJson();
     return new Answer(200, "application/json", new String(json, StandardCharsets.UTF_8), null);
+  }
+
+  private Map<String, String> stated(JobSpec job) {
+    return new StoredFallbacks(books.home())
+        .stated(views().named(job.name()))
+        .map(
+            stated -> Map.of("yaml", ConfigReader.toYaml(stated.keys()), "stated", stated.toJson()))
+        .orElse(Map.of());
   }
 
   private Answer history(String job) {
@@ -336,7 +360,8 @@ final class AdminApi {
   private Answer submit(Visitor asker, Submission submission) {
     JobSpec job = submission.job();
     return done(
-            jobs.submit(job, submission.fallbacks(), submission.openKeys(), submitter(asker))
+            submit
+                .apply(submission, submitter(asker))
                 .whenComplete((view, refusal) -> awaited.submitted(job))
                 .thenApply(
                     view -> {

@@ -5,6 +5,7 @@ import io.tributary.common.access.CertifiedPeople;
 import io.tributary.common.access.Role;
 import io.tributary.common.access.Visitor;
 import io.tributary.common.audit.Audit;
+import io.tributary.common.base.Submission;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
@@ -53,6 +54,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -99,6 +101,7 @@ public final class AdminServer implements StudySubject, AutoCloseable {
 
   public AdminServer(
       Jobs jobs,
+      BiFunction<Submission, String, CompletableFuture<JobView>> submit,
       Sites sites,
       Function<String, LiveSheet> newSheet,
       BooleanSupplier ready,
@@ -106,7 +109,7 @@ public final class AdminServer implements StudySubject, AutoCloseable {
     this.books = books;
     this.views = new JobViews(books.ledger(), books.home(), JobRow::shownState);
     this.studyRules = new StudyRules(books.ledger(), books.home());
-    this.api = new ArrayList<>(new AdminApi(jobs, sites, books, awaited).routes());
+    this.api = new ArrayList<>(new AdminApi(jobs, submit, sites, books, awaited).routes());
     this.pageRoutes = new ArrayList<>(api);
     this.jobs = jobs;
     this.sites = sites;

@@ -78,6 +78,7 @@ final class StudyRules {
         "GET /v1/jobs/NAME/spec",
         "GET /v1/jobs/NAME/yaml",
         "GET /v1/jobs/NAME/fallbacks",
+        "GET /v1/jobs/NAME/stated",
         "GET /v1/jobs/NAME/tensors",
         "GET /v1/jobs/NAME/rounds/N",
         "GET /v1/jobs/NAME/history",
@@ -96,7 +97,7 @@ final class StudyRules {
         "POST /v1/jobs/NAME/export/checkpoint",
         "POST /v1/jobs/NAME/export/report",
         "POST /v1/jobs/NAME/export/tables");
-    declare(Rule.SENT_JOB, "POST /v1/check", "POST /v1/weights");
+    declare(Rule.SENT_JOB, "POST /v1/check", "POST /v1/choice", "POST /v1/weights");
     declare(Rule.NEW_JOB, "POST /v1/jobs");
     declare(Rule.SENT_HISTORY, "POST /v1/histories");
   }

@@ -1,13 +1,16 @@
 package io.tributary.coordinator.internal.backup;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.ByteString;
 import io.tributary.common.audit.Audit;
+import io.tributary.common.base.StatedJob;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.history.DpSgd;
 import io.tributary.common.history.ModelHistory;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.program.AnalysisProgram;
 import io.tributary.common.receipts.Pseudonyms;
 import io.tributary.common.store.Sha256;
@@ -24,6 +27,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -145,6 +150,9 @@ public final class Successors {
     keepHistory(row, before);
     StoredFallbacks stored = new StoredFallbacks(home);
     stored.keepStatedTimes(row, stored.statedTimes(before));
+    stored
+        .stated(before)
+        .ifPresent(stated -> stored.keepStated(runId, statedOf(spec, stated, before.spec())));
     boolean unusedAdded = ledger.addJob(row);
     ledger.submitter(before.runId()).ifPresent(who -> ledger.keepSubmitter(runId, who));
     if (spec.protectsRecords() && !shownRounds.containsKey(before.runId())) {
@@ -163,6 +171,20 @@ public final class Successors {
                   "^" + JobRow.STRANDED, "$0 for job " + before.name() + ", which it replaces")
               .replace("job resume " + before.name() + "`", "job resume " + spec.name() + "`"));
     }
+  }
+
+  /** A successor states what its job did, and what {@link #rest} has changed. */
+  private static StatedJob statedOf(JobSpec successor, StatedJob stated, JobSpec before) {
+    Map<String, String> changes = new HashMap<>();
+    for (String key : List.of("name", "rounds", "privacy.epsilon", "model.initial-weights")) {
+      JsonNode value = JobKeys.at(JobKeys.of(successor), key);
+      if (!value.equals(JobKeys.at(JobKeys.of(before), key))) {
+        changes.put(key, value.toString());
+      }
+    }
+    return stated
+        .edited(List.of(), changes, "--resubmit", successor.name())
+        .continuing(stated, before);
   }
 
   private void keepHistory(JobRow successor, JobRow before) {
@@ -223,7 +245,6 @@ public final class Successors {
   }
 
   private static JobSpec read(ObjectNode keys) {
-    return ConfigReader.readJson(
-        keys.toString().getBytes(StandardCharsets.UTF_8), JobSpec.class, "the resubmitted job");
+    return JobKeys.job(keys, "the resubmitted job");
   }
 }

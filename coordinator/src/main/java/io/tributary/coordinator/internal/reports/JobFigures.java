@@ -5,6 +5,7 @@ import static io.tributary.common.page.Sheet.facts;
 import static io.tributary.common.page.Sheet.row;
 
 import io.tributary.common.analysis.report.ScoreSections;
+import io.tributary.common.base.JobMethod;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
@@ -144,6 +145,8 @@ public final class JobFigures {
         job.reference(),
         "data set",
         job.dataset(),
+        "method",
+        JobMethod.name(job).orElse(null),
         "owner",
         view.submittedBy());
   }

@@ -6,7 +6,6 @@ import static io.tributary.common.config.UserErrorException.refused;
 import com.google.protobuf.ByteString;
 import io.tributary.common.algorithm.Custom;
 import io.tributary.common.audit.Audit;
-import io.tributary.common.base.StatedTimes;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
@@ -14,6 +13,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.TaskJobs;
 import io.tributary.common.job.internal.ShownState;
+import io.tributary.common.older.StatedTimes;
 import io.tributary.common.program.AnalysisProgram;
 import io.tributary.common.receipts.Pseudonyms;
 import io.tributary.common.store.CrashMoment;
@@ -169,8 +169,7 @@ public final class ServedJobs implements Jobs {
 
   @Override
   public CompletableFuture<JobView> submit(JobSpec job, String submitter) {
-    Submission known = defaults.submissionOf(job);
-    return submit(job, known.fallbacks(), known.openKeys(), submitter);
+    return submit(defaults.submissionOf(job), submitter);
   }
 
   @Override
@@ -179,6 +178,10 @@ public final class ServedJobs implements Jobs {
     return ask(
         () ->
             statuses.answer(add(new Submission(job, fallbacks, openKeys), OneLine.of(submitter))));
+  }
+
+  public CompletableFuture<JobView> submit(Submission job, String submitter) {
+    return ask(() -> statuses.answer(add(job, OneLine.of(submitter))));
   }
 
   @Override
@@ -264,7 +267,7 @@ public final class ServedJobs implements Jobs {
             : AnalysisProgram.forOlderSites(job).stream()
                 .filter(any -> active.membership().isDeployed())
                 .toList();
-    Submission submission = new Submission(job, fallbacks, given.openKeys());
+    Submission submission = new Submission(job, fallbacks, given.openKeys(), given.stated());
     submission.choices().forEach(this::requireRunnable);
     int queued = ledger.countJobs(Set.of(JobState.QUEUED));
     if (queued >= options.maxQueuedJobs()) {
@@ -286,7 +289,7 @@ public final class ServedJobs implements Jobs {
             ports.clock().instant());
     new StoredFallbacks(home).keep(row, submission);
     if (active.membership().isDeployed()) { // in a simulation, every time is firm
-      new StoredFallbacks(home).keepStatedTimes(row, StatedTimes.markedKeys(submitted));
+      new StoredFallbacks(home).keepStatedTimes(row, StatedTimes.of(given));
     }
     new JobHistories(ledger, home).keepStart(row);
     if (!ledger.addJob(row)) {

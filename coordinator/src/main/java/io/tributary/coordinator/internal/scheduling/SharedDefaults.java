@@ -1,10 +1,10 @@
 package io.tributary.coordinator.internal.scheduling;
 
 import io.tributary.common.audit.Audit;
-import io.tributary.common.base.KnownFallbacks;
 import io.tributary.common.base.Submission;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.RoundRules;
+import io.tributary.common.older.KnownFallbacks;
 import io.tributary.common.time.Timeout;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Caller;

@@ -2,12 +2,12 @@ package io.tributary.coordinator.internal.scheduling;
 
 import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBuf;
-import io.tributary.common.base.StatedTimes;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.JobStudy;
 import io.tributary.common.model.TableConfig;
+import io.tributary.common.older.StatedTimes;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.time.Durations;
 import io.tributary.common.tls.SiteName;
@@ -222,6 +222,11 @@ public final class Sites {
   }
 
   // ---- who could take part ----
+
+  /** Returns the job or fallback that {@link #check} would ask about. */
+  public CompletableFuture<JobSpec> choice(Submission job) {
+    return OwnerThread.ask(owner, () -> CompletableFuture.completedFuture(defaults.choice(job)));
+  }
 
   /** Asks every connected site whether it could take part in a job; nothing is trained or kept. */
   public CompletableFuture<SortedMap<String, SiteCheck>> check(Submission job) {

@@ -1,12 +1,13 @@
 package io.tributary.coordinator.internal.sites;
 
 import com.google.protobuf.ByteString;
-import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.base.TunedDefaults;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.ModelSpec;
 import io.tributary.common.job.TaskJobs;
 import io.tributary.common.job.internal.JobStudy;
+import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.ChatFormat;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.VisionRules;
@@ -15,6 +16,7 @@ import io.tributary.common.wire.Caller;
 import io.tributary.coordinator.ledger.JobRow;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -33,62 +35,75 @@ public record SiteVersion(List<String> capabilities) {
     return capabilities.contains(Caller.ONLY_TASK_JOBS);
   }
 
+  /** A capability, the jobs that need it, and its name for people. */
+  private record Need(String capability, String name, Predicate<JobSpec> neededBy) {
+    Need(String capability, Predicate<JobSpec> neededBy) {
+      this(capability, capability, neededBy);
+    }
+  }
+
+  private static final List<Need> NEEDS =
+      List.of(
+          new Need(
+              Caller.STUDIES,
+              "the job keys dataset, sites, purpose and reference",
+              SiteVersion::statesStudy),
+          new Need(Caller.PRIVATE_RECORDS, JobSpec::protectsRecords),
+          new Need(Caller.MASKED_SUMS, JobSpec::masksUpdates),
+          new Need(Caller.ANALYSES, job -> job.analysis() != null),
+          new Need(
+              Caller.ANALYSES_2,
+              job -> job.analysis() != null && !AnalysisProgram.plan(job).hasFirstFormat()),
+          new Need(Caller.ANALYSES_3, job -> AnalysisProgram.forOlderSites(job).isPresent()),
+          new Need(Caller.BASE_MODELS, "model.from", job -> job.model().base() != null),
+          new Need(Caller.VISION, "pretrained models of images", JobSpec::finetunesOnImages),
+          new Need(
+              Caller.VISION_2,
+              "data.whole-image, data.window and data.patient-ids",
+              SiteVersion::statesImageKeys),
+          new Need(Caller.MIN_PASSES, TunedDefaults::spreadsPasses),
+          new Need(Caller.SOLVED_HEADS, "local.head: solved", Exchanges::areIn),
+          new Need(Caller.CORRECTIONS, JobSpec::correctsExternally),
+          new Need(Caller.TEXT_TASKS, JobSpec::readsAnnotations),
+          new Need(
+              Caller.CLASS_WEIGHTS,
+              job -> job.local().classWeights() != null && job.data().features() == null),
+          new Need(Caller.BEGIN_TOKENS, job -> job.data().beginToken() != null),
+          new Need(Caller.PEFT, job -> needsPeft(job.model())),
+          new Need(
+              Caller.HEADS,
+              "model.head.pooling and model.head.prior",
+              job -> needsHeads(job.model())),
+          new Need(
+              Caller.QUANTIZED_BASES,
+              job -> job.model().tuning() != null && job.model().tuning().quantization() != null),
+          new Need(
+              Caller.TRAINED_TOKENS,
+              job -> job.model().tuning() != null && job.model().tuning().tokens() != null),
+          new Need(
+              Caller.TRAINER_SETTINGS,
+              job -> job.model().external() != null && job.model().external().settings() != null),
+          new Need(Caller.CHAT, job -> needsChat(job, Caller.CHAT)),
+          new Need(Caller.CHAT_2, job -> needsChat(job, Caller.CHAT_2)));
+
   /** Why the site is left out of a job. */
   public Optional<String> objection(JobSpec job) {
     Optional<String> lacking =
         isFirstRelease()
             ? TaskJobs.unknownToOldSite(job)
-            : Stream.of(
-                    statesStudy(job) ? Caller.STUDIES : null,
-                    job.protectsRecords() ? Caller.PRIVATE_RECORDS : null,
-                    job.masksUpdates() ? Caller.MASKED_SUMS : null,
-                    job.analysis() != null ? Caller.ANALYSES : null,
-                    job.analysis() != null && !AnalysisProgram.plan(job).hasFirstFormat()
-                        ? Caller.ANALYSES_2
-                        : null,
-                    AnalysisProgram.forOlderSites(job).isPresent() ? Caller.ANALYSES_3 : null,
-                    job.model().base() != null ? Caller.BASE_MODELS : null,
-                    job.finetunesOnImages() ? Caller.VISION : null,
-                    statesImageKeys(job) ? Caller.VISION_2 : null,
-                    TunedDefaults.spreadsPasses(job) ? Caller.MIN_PASSES : null,
-                    job.local().head() == LocalTraining.Head.SOLVED ? Caller.SOLVED_HEADS : null,
-                    job.correctsExternally() ? Caller.CORRECTIONS : null,
-                    job.readsAnnotations() ? Caller.TEXT_TASKS : null,
-                    job.local() != null
-                            && job.local().classWeights() != null
-                            && job.data().features() == null
-                        ? Caller.CLASS_WEIGHTS
-                        : null,
-                    job.data().beginToken() != null ? Caller.BEGIN_TOKENS : null,
-                    needsPeft(job.model()) ? Caller.PEFT : null,
-                    needsHeads(job.model()) ? Caller.HEADS : null,
-                    job.model().tuning() != null && job.model().tuning().quantization() != null
-                        ? Caller.QUANTIZED_BASES
-                        : null,
-                    job.model().tuning() != null && job.model().tuning().tokens() != null
-                        ? Caller.TRAINED_TOKENS
-                        : null,
-                    job.model().external() != null && job.model().external().settings() != null
-                        ? Caller.TRAINER_SETTINGS
-                        : null,
-                    job.model().base() != null && job.model().base().chatFormat() != null
-                        ? chat(job.model().base().chatFormat())
-                        : null)
-                .filter(needed -> needed != null && !capabilities.contains(needed))
+            : NEEDS.stream()
+                .filter(
+                    need -> !capabilities.contains(need.capability()) && need.neededBy().test(job))
+                .map(Need::name)
                 .findFirst();
     return lacking
         .or(() -> unreadableClass(job))
-        .map(
-            what ->
-                "its client lacks "
-                    + what.replace(Caller.BASE_MODELS, "model.from")
-                        .replace(Caller.VISION, "pretrained models of images")
-                        .replace(
-                            Caller.VISION_2, "data.whole-image, data.window and data.patient-ids")
-                        .replace(Caller.HEADS, "model.head.pooling and model.head.prior")
-                        .replace(
-                            Caller.STUDIES, "the job keys dataset, sites, purpose and reference")
-                    + ": this site must upgrade Tributary");
+        .map(what -> "its client lacks " + what + ": this site must upgrade Tributary");
+  }
+
+  private static boolean needsChat(JobSpec job, String version) {
+    BaseModel base = job.model().base();
+    return base != null && base.chatFormat() != null && chat(base.chatFormat()).equals(version);
   }
 
   private Optional<String> unreadableClass(JobSpec job) {

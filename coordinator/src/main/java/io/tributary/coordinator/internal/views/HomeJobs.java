@@ -1,5 +1,6 @@
 package io.tributary.coordinator.internal.views;
 
+import io.tributary.common.base.StatedJob;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.ShownState;
@@ -16,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Function;
 
@@ -52,6 +54,11 @@ public final class HomeJobs implements JobReader {
   @Override
   public JobSpec spec(String name) {
     return see(views -> new StoredFallbacks(home).marked(views.named(name)));
+  }
+
+  @Override
+  public Optional<String> stated(String name) {
+    return see(views -> new StoredFallbacks(home).stated(views.named(name)).map(StatedJob::toJson));
   }
 
   @Override

@@ -1,6 +1,8 @@
 package io.tributary.coordinator.internal.views;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import io.tributary.common.base.JobMethod;
+import io.tributary.common.base.StatedJob;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.ShownState;
@@ -188,8 +190,11 @@ public final class JobViews {
   private List<String> notesOf(JobRow row, List<RoundRecord> records) {
     DataCoverage coverage = new DataCoverage(row.spec());
     records.forEach(coverage::add);
+    StoredFallbacks stored = new StoredFallbacks(home);
+    StatedJob stated = stored.stated(row).orElseGet(() -> StatedJob.copyOf(row.spec()));
     return Stream.concat(
-            new StoredFallbacks(home).note(row).stream(),
+            Stream.concat(
+                stored.note(row).stream(), JobMethod.warnings(stated, row.spec()).stream()),
             row.state().isEnded()
                 ? coverage.shortfalls().stream()
                 : Stream.concat(coverage.planned().stream(), coverage.cutWeights().stream()))

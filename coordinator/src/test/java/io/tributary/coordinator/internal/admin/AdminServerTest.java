@@ -79,7 +79,12 @@ class AdminServerTest {
             0,
             Optional.empty(),
             new AdminServer(
-                desk, null, null, null, new AdminServer.Books(Audit.NONE, null, home, home, null)));
+                desk,
+                (job, who) -> desk.submit(job.job(), who),
+                null,
+                null,
+                null,
+                new AdminServer.Books(Audit.NONE, null, home, home, null)));
   }
 
   @AfterEach

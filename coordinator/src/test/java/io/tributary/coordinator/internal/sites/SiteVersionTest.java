@@ -3,7 +3,9 @@ package io.tributary.coordinator.internal.sites;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.tributary.common.base.NewDefault;
+import io.tributary.common.base.FineTuningDefaults.NewDefault;
+import io.tributary.common.base.Pretrained;
+import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
@@ -27,10 +29,17 @@ class SiteVersionTest {
   private static JobSpec job(String tuning) {
     BaseModel base = new BaseModel("a", null, "0".repeat(64), 1, false, false);
     String yaml = "{name: a, rounds: 1, model: {from: a, tuning: {%s}}}".formatted(tuning);
-    return UnresolvedJob.of(yaml.getBytes(StandardCharsets.UTF_8), "the job")
-        .orElseThrow()
-        .without(NewDefault.Release.D3DFAFFE.unknownToSites())
-        .resolved(TransformerConfig.preset("gpt-tiny").edit().base(base).build(), null, () -> 2);
+    return StatedJob.parse(yaml.getBytes(StandardCharsets.UTF_8), "the job")
+        .on(
+            new Pretrained(
+                TransformerConfig.preset("gpt-tiny").edit().base(base).build(),
+                null,
+                null,
+                false,
+                Pretrained.Tokens.NONE))
+        .taking(each -> !NewDefault.Release.D3DFAFFE.unknownToSites().contains(each))
+        .resolve(() -> 2)
+        .job();
   }
 
   @Test

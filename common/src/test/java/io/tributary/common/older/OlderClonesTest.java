@@ -1,4 +1,4 @@
-package io.tributary.training.jobs;
+package io.tributary.common.older;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class JobChangesTest {
+class OlderClonesTest {
   private static final JobSpec JOB =
       ConfigReader.readYamlText(
           """
@@ -31,13 +31,13 @@ class JobChangesTest {
 
   @Test
   void withoutChangesItIsTheSameJob() {
-    assertThat(JobChanges.apply(JOB, List.of(), Map.of())).isEqualTo(JOB);
+    assertThat(OlderClones.apply(JOB, List.of(), Map.of())).isEqualTo(JOB);
   }
 
   @Test
   void changesWhatIsNamedAndNothingElse() {
     JobSpec changed =
-        JobChanges.apply(
+        OlderClones.apply(
             JOB,
             List.of("update.clipping-norm"),
             Map.of(
@@ -56,18 +56,20 @@ class JobChangesTest {
 
   @Test
   void aDeadlineThatEqualsTheDefaultStaysStatedUntilItIsUnset() {
-    JobSpec stated = JobChanges.apply(JOB, List.of(), Map.of("round.deadline-millis", "600000"));
+    JobSpec stated = OlderClones.apply(JOB, List.of(), Map.of("round.deadline-millis", "600000"));
 
     assertThat(stated.round())
         .isNotEqualTo(JOB.round())
         .isEqualTo(RoundRules.builder().cohort(2).deadlineMillis(600_000L).build());
-    assertThat(JobChanges.apply(stated, List.of("round.quorum"), Map.of())).isEqualTo(stated);
-    assertThat(JobChanges.apply(stated, List.of("round.deadline-millis"), Map.of())).isEqualTo(JOB);
+    assertThat(OlderClones.apply(stated, List.of("round.quorum"), Map.of())).isEqualTo(stated);
+    assertThat(OlderClones.apply(stated, List.of("round.deadline-millis"), Map.of()))
+        .isEqualTo(JOB);
   }
 
   @Test
   void aGroupThatIsMissingIsMade() {
-    JobSpec fresh = JobChanges.apply(JOB, List.of("update"), Map.of("update.clipping-norm", "2.0"));
+    JobSpec fresh =
+        OlderClones.apply(JOB, List.of("update"), Map.of("update.clipping-norm", "2.0"));
     assertThat(fresh.update().clippingNorm()).isEqualTo(2.0);
   }
 
@@ -84,14 +86,14 @@ class JobChangesTest {
         "local        | '{a: b' | --set local",
       })
   void refusesWhatMakesNoJob(String key, String value, String message) {
-    assertThatThrownBy(() -> JobChanges.apply(JOB, List.of(), Map.of(key, value)))
+    assertThatThrownBy(() -> OlderClones.apply(JOB, List.of(), Map.of(key, value)))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining(message);
   }
 
   @Test
   void refusesToLeaveOutWhatIsNotThere() {
-    assertThatThrownBy(() -> JobChanges.apply(JOB, List.of("server.momentum"), Map.of()))
+    assertThatThrownBy(() -> OlderClones.apply(JOB, List.of("server.momentum"), Map.of()))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining("--unset server.momentum: the job does not state that key");
   }

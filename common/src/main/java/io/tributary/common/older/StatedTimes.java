@@ -1,5 +1,6 @@
-package io.tributary.common.base;
+package io.tributary.common.older;
 
+import io.tributary.common.base.Submission;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.RoundRules;
@@ -17,6 +18,23 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public final class StatedTimes {
   private StatedTimes() {}
+
+  /** Returns the stated times. The marks count only where the stated keys are not known. */
+  public static List<String> of(Submission given) {
+    return given
+        .stated()
+        .filter(stated -> !stated.isCopy())
+        .map(
+            stated ->
+                Stream.of(Timeout.values())
+                    .filter(
+                        time ->
+                            time.isDefault(
+                                stated.keys().path("round").path(time.key()).asLong(), true))
+                    .map(Timeout::key)
+                    .toList())
+        .orElseGet(() -> markedKeys(given.job()));
+  }
 
   /** Returns the keys under {@code round} that have a mark. */
   public static List<String> markedKeys(JobSpec job) {

@@ -1,5 +1,6 @@
-package io.tributary.common.base;
+package io.tributary.common.older;
 
+import io.tributary.common.base.Submission;
 import io.tributary.common.job.JobSpec;
 import java.lang.ref.WeakReference;
 import java.util.List;

@@ -1,0 +1,162 @@
+package io.tributary.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tributary.common.base.ExplainedYaml;
+import io.tributary.common.base.FineTuningDefaults;
+import io.tributary.common.base.JobMethod;
+import io.tributary.common.base.StatedJob;
+import io.tributary.common.base.Submission;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.older.EarlierDefaults;
+import io.tributary.training.jobs.StatedJobs;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class JobMethodTest {
+  private static final String DP_SGD = "privacy: {protect: record, epsilon: 8, delta: 1.0e-5}";
+
+  private static Workspace here;
+
+  @BeforeAll
+  static void writeEncoder(@TempDir Path directory) throws IOException {
+    here = new Workspace(directory);
+    FineTuningDefaultsTest.writeEncoder(here);
+  }
+
+  private static StatedJob stated(String model, String keys) throws IOException {
+    return StatedJobs.read(
+        here.write(
+            "job.yaml",
+            "{name: a, data: {classes: [bad, good]}, model: {from: m, %s}, %s}"
+                .formatted(model, keys)));
+  }
+
+  private static JobSpec job(StatedJob stated) {
+    return stated.resolve(() -> 4).job();
+  }
+
+  private static List<String> warnings(StatedJob stated) {
+    return JobMethod.warnings(stated, job(stated));
+  }
+
+  @Test
+  void theDefaultMethodHasNoWarning() throws IOException {
+    assertThat(warnings(stated("", ""))).isEmpty();
+    assertThat(JobMethod.name(job(stated("", ""))))
+        .contains("LoRA with a head that is solved as on pooled data");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "'' | " + DP_SGD + " | privacy.protect",
+        "'' | local: {head: trained} | local.head: trained",
+        "'' | local: {steps: 3} | local.steps",
+        "'' | local: {epochs: 3} | local.epochs",
+        "'' | aggregation: {rule: median} | aggregation",
+        "'' | update: {clipping-norm: 1} | update.clipping-norm",
+        "'' | update: {encoding: int8} | update.encoding int8",
+        "'' | server: {optimizer: momentum, momentum: 0.6} | server.optimizer momentum",
+        "'' | algorithm: {name: ditto} | algorithm.name ditto",
+        "'' | round: {cohort: 1001} | round.cohort",
+        "head: {prior: [0.5, 0.5]} | '' | model.head.prior",
+        "tuning: {kind: head-only} | local: {batch-size: 3} | local.batch-size"
+      })
+  void aTrainedHeadIsNamedWithItsCause(String model, String keys, String cause) throws IOException {
+    assertThat(warnings(stated(model, keys)))
+        .singleElement()
+        .asString()
+        .containsSubsequence("trained and not solved", "because", cause);
+  }
+
+  @Test
+  void aFallbackIsNotBlamedOnItsOwnDefaults() throws IOException {
+    StatedJob stated = stated("", "");
+    assertThat(EarlierDefaults.withFallbacks(stated, job(stated)).fallbacks())
+        .isNotEmpty()
+        .allSatisfy(
+            job ->
+                assertThat(JobMethod.warnings(stated, job))
+                    .singleElement()
+                    .asString()
+                    .contains("an earlier release"));
+  }
+
+  @Test
+  void aWholeJobThatGetsBoundsSaysThatItsHeadIsNoLongerSolved() throws IOException {
+    StatedJob copy =
+        StatedJob.copyOf(job(stated("", "")))
+            .edited(List.of(), Map.of("update.clipping-norm", "1"), "--set", "it");
+    assertThat(warnings(copy))
+        .singleElement()
+        .asString()
+        .startsWith("local.head: solved has no effect, because update.clipping-norm");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "tuning: {kind: head-only} | local: {head: solved, steps: 3} | local.steps",
+        "'' | rounds: 0, local: {batch-size: 3} | local.batch-size",
+        "'' | local: {gradient-clipping-norm: 2}, " + DP_SGD + " | local.gradient-clipping-norm",
+        "'' | aggregation: {max-share: 0.5}, privacy: {masked: true} | aggregation.max-share",
+        "'' | aggregation: {max-norm-ratio: 3}, round: {cohort: 3} | aggregation.max-norm-ratio",
+        "'' | local: {learning-rate: 0.1, learning-rate-schedule: linear} | local.learning-rate-schedule",
+        "'' | rounds: 1, local: {final-learning-rate: 0.1} | local.final-learning-rate",
+        "'' | stop-after: 3 | stop-after"
+      })
+  void aKeyWithoutEffectIsNamed(String model, String keys, String key) throws IOException {
+    assertThat(warnings(stated(model, keys)))
+        .last()
+        .asString()
+        .startsWith(key + " has no effect, because");
+  }
+
+  @Test
+  void everyPrintedValueHasItsOriginAndTheTextIsStillTheJob() throws IOException {
+    StatedJob stated =
+        stated(
+            "",
+            "seed: 7, local: {class-weights: {bad: 2}}, purpose: '%s'"
+                .formatted("why: # not ".repeat(20) + "now"));
+    String yaml = ExplainedYaml.of(stated, job(stated));
+
+    assertThat(JobSpec.fromYaml(yaml)).isEqualTo(job(stated));
+    assertThat(yaml)
+        .contains(
+            "seed: 7  # stated",
+            "batch-size: 8  # default under a solved head",
+            "width: 16  # from the checkpoint",
+            "cohort: 4  # default: all sites",
+            "weight-decay: 0.01  # default\n");
+  }
+
+  @Test
+  void sgdHasItsOwnRateUnlessTheRunBeganWithoutIt() throws IOException {
+    StatedJob sgd = stated("", "local: {optimizer: sgd}");
+    assertThat(job(sgd).local().learningRate()).isGreaterThan(0.01);
+
+    StatedJob earlier = sgd.taking(each -> each != FineTuningDefaults.NewDefault.SGD_RATE);
+    for (Optional<StatedJob> stored : List.of(Optional.of(earlier), Optional.<StatedJob>empty())) {
+      Submission begun = new Submission(job(earlier), List.of(), Set.of(), stored);
+      assertThat(
+              StatedJobs.submission(sgd, () -> 4, any -> Optional.empty(), Optional.of(begun))
+                  .job()
+                  .local()
+                  .learningRate())
+          .isEqualTo(0.001);
+    }
+  }
+}

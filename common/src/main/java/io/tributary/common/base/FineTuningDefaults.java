@@ -1,0 +1,410 @@
+package io.tributary.common.base;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.common.algorithm.AggregationRules;
+import io.tributary.common.algorithm.LocalTraining;
+import io.tributary.common.algorithm.Momentum;
+import io.tributary.common.algorithm.ServerRules;
+import io.tributary.common.algorithm.SiteSteps;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.PrivacyRules;
+import io.tributary.common.job.RoundRules;
+import io.tributary.common.job.internal.keys.JobKeys;
+import io.tributary.common.model.HeadRules;
+import io.tributary.common.model.Stack;
+import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.model.TuningRules;
+import io.tributary.common.older.marks.StatedMarks;
+import io.tributary.common.tags.Tag;
+import io.tributary.common.time.Timeout;
+import java.math.BigDecimal;
+import java.math.MathContext;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.IntSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Every default of a job with {@code model.from}, with its reason. The first rule that fills a key
+ * wins. The values were measured together: see docs/reference/fine-tuning-quality.md.
+ */
+@NullMarked
+public final class FineTuningDefaults {
+  /**
+   * The defaults of fine-tuning that an earlier release did not have. Whatever sets one asks {@link
+   * StatedJob#takes} first. So a job's file can still be read as that release read it, to resume a
+   * stored job, or without the defaults that its sites cannot follow.
+   */
+  public enum NewDefault {
+    SENTENCE_POOLING(Release.E71CF6D4, Sites.NEWER),
+    TAGGER_PRIOR(Release.E71CF6D4, Sites.NEWER),
+    TRAINED_TOKENS(Release.E71CF6D4, Sites.NEWER),
+    TUNED_STEPS(Release.E71CF6D4, Sites.ALL),
+    SETTINGS_OF_INITIAL_WEIGHTS(Release.E71CF6D4, Sites.ALL),
+    PASS_EACH_ROUND(Release.D3DFAFFE, Sites.ALL),
+    PASS_OVER_ALL_ROUNDS(Release.D3DFAFFE, Sites.NEWER),
+    BEGIN_TOKEN(Release.D3DFAFFE, Sites.NEWER),
+    FULL_WEIGHTS(Release.D3DFAFFE, Sites.ALL),
+    SOLVED_HEAD(Release.D3DFAFFE, Sites.NEWER),
+    WHOLE_IMAGE(Release.D3DFAFFE, Sites.NEWER),
+    PATIENT_IDS(Release.D3DFAFFE, Sites.NEWER),
+    BEST_ROUND(Release.D3DFAFFE, Sites.ALL),
+    SGD_RATE(Release.F0BE87FC, Sites.ALL);
+
+    /** The releases that read {@code model.from}, newest first. */
+    public enum Release {
+      F0BE87FC,
+      D3DFAFFE,
+      E71CF6D4;
+
+      /** The defaults that came after it. */
+      public Set<NewDefault> laterDefaults() {
+        return later(any -> true);
+      }
+
+      /** Those of them that its sites cannot follow. */
+      public Set<NewDefault> unknownToSites() {
+        return later(each -> each.sites == Sites.NEWER);
+      }
+
+      private Set<NewDefault> later(Predicate<NewDefault> wanted) {
+        return Stream.of(NewDefault.values())
+            .filter(each -> compareTo(each.lastWithout) >= 0 && wanted.test(each))
+            .collect(Collectors.toUnmodifiableSet());
+      }
+    }
+
+    /** Which sites can follow a default. */
+    private enum Sites {
+      ALL,
+      NEWER
+    }
+
+    private final Release lastWithout;
+    private final Sites sites;
+
+    NewDefault(Release lastWithout, Sites sites) {
+      this.lastWithout = lastWithout;
+      this.sites = sites;
+    }
+  }
+
+  /** The mean of the sites' updates is shorter than each of them. Momentum makes up for that. */
+  public static final ServerRules SERVER = ServerRules.of(new Momentum(0.6));
+
+  /** The steps of a round where no other default applies. */
+  public static final int STEPS = 10;
+
+  static final String OWN_FUNCTIONS =
+      "the simulation's own functions choose the sites, or work on their updates";
+
+  private static final String USUAL = "default of fine-tuning";
+
+  private final StatedJob stated;
+  private final ObjectNode job;
+  private final TransformerConfig model;
+  private final Map<String, String> reasons;
+  private final boolean writes;
+  private final boolean readsImages;
+  private final boolean noisy;
+
+  /** Takes the keys to fill, and the map that gets the reason of each filled key. */
+  FineTuningDefaults(
+      StatedJob stated, ObjectNode job, TransformerConfig model, Map<String, String> reasons) {
+    this.stated = stated;
+    this.job = job;
+    this.model = model;
+    this.reasons = reasons;
+    this.writes = model.head().languageModel();
+    this.readsImages = model.base().vision() != null;
+    this.noisy = is("privacy.protect", "record");
+  }
+
+  /** Says what makes a trained head the default where it could be solved, after "because". */
+  static Optional<String> whyHeadIsTrained(StatedJob stated) {
+    if (stated.states("local.head")) {
+      return stated.asksForSolvedHead()
+          ? Optional.empty()
+          : Optional.of("the job states local.head: trained");
+    } else if (stated.impliedHead() == LocalTraining.Head.TRAINED) {
+      return Optional.of(OWN_FUNCTIONS);
+    }
+    List<String> keys =
+        new ArrayList<>(
+            List.of("local.steps", "local.epochs", "local.site-steps", "model.head.prior"));
+    if (stated.impliedHead() == null) {
+      keys.add("model.initial-weights");
+    }
+    if (stated.keys().at("/model/tuning/kind").asText().equals("head-only")) {
+      keys.add("server");
+      stated.keys().path("local").fieldNames().forEachRemaining(key -> keys.add("local." + key));
+      keys.remove("local.class-weights");
+    }
+    return keys.stream()
+        .filter(stated::states)
+        .findFirst()
+        .map(key -> "the job states " + key + ". To solve it, add local.head: solved");
+  }
+
+  /** Returns the pooling of a job that states none; null for the checkpoint's own. */
+  static HeadRules.@Nullable Pooling pooling(StatedJob stated, Pretrained checkpoint) {
+    return (stated.startsFromWeights() || !stated.takes(NewDefault.SENTENCE_POOLING))
+            && !checkpoint.model().base().classifier()
+        ? HeadRules.Pooling.FAMILY
+        : null;
+  }
+
+  void fillModel(Pretrained.Tokens tokens) {
+    fill(
+        "model.context-length",
+        readsImages ? model.contextLength() : Math.min(model.contextLength(), writes ? 256 : 512),
+        USUAL + ", within the checkpoint's positions");
+    fill("model.tuning.kind", "lora", USUAL);
+    if (tunes("lora")) {
+      fill("model.tuning.rank", 8, USUAL);
+      fill("model.tuning.targets", TuningRules.BLOCK_LAYERS, USUAL);
+    }
+    // Initial weights were trained on the images as their own job prepared them.
+    if (readsImages && stated.takes(NewDefault.WHOLE_IMAGE) && !stated.startsFromWeights()) {
+      fill("data.whole-image", true, "default for images");
+    }
+    if (readsImages && stated.takes(NewDefault.PATIENT_IDS)) {
+      fill("data.patient-ids", true, "default for images");
+    }
+    // The key is set only where it changes something, so that older sites can take all other jobs.
+    if (tokens.addsBegin()
+        && model.stack() == Stack.DECODER
+        && stated.takes(NewDefault.BEGIN_TOKEN)) {
+      fill("data.begin-token", true, "the checkpoint's tokenizer adds one");
+    }
+  }
+
+  void fillRounds(IntSupplier sites) {
+    if (noisy) {
+      fill("rounds", 10, "default under DP-SGD");
+    }
+    fill("rounds", writes ? 5 : model.head().perToken() ? 8 : 3, USUAL);
+    if (!has("round.cohort")) {
+      int min =
+          Math.max(
+              job.at("/round/quorum").asInt(),
+              job.at("/privacy/masked").asBoolean() ? PrivacyRules.FEWEST_MEMBERS : 1);
+      int named = job.path("sites").size();
+      int cohort =
+          named > 0 ? named : Math.max(min, Math.min(RoundRules.MAX_COHORT, sites.getAsInt()));
+      fill("round.cohort", cohort, "default: all sites");
+      fill(
+          "round.quorum",
+          Math.min(cohort, Math.max(min, cohort / 2 + 1)),
+          "default: a majority of the sites");
+    }
+    for (Timeout timeout : Timeout.values()) {
+      fill("round." + timeout.key(), timeout.fineTuningMillis(), USUAL);
+    }
+  }
+
+  void fillTraining(boolean solvesHead, @Nullable List<String> classes) {
+    boolean sized = has("local.steps") || has("local.epochs");
+    if (is("local.optimizer", "sgd") && stated.takes(NewDefault.SGD_RATE)) {
+      fill("local.learning-rate", rounded(sgdRate()), "default for local.optimizer: sgd");
+    }
+    if (noisy) {
+      fillPrivate();
+    }
+    if (!sized) {
+      if (solvesHead && tunes("lora")) {
+        fillUnderSolvedHead();
+      }
+      if (classes != null && stated.takes(NewDefault.TAGGER_PRIOR)) {
+        fillPrior(classes);
+      }
+      if (stated.takes(NewDefault.BEST_ROUND) && JobKeys.canKeepBest(job)) {
+        fill("keep", "best", USUAL);
+      }
+      // DP-SGD needs large batches, and its accountant a fixed number of steps.
+      if (!noisy && !has("local.site-steps") && stated.takes(NewDefault.TUNED_STEPS)) {
+        fillSteps();
+      }
+    }
+    fill("local.learning-rate", adamRate(), "default for AdamW and this model.tuning.kind");
+    fill("local.batch-size", writes ? 4 : 16, USUAL);
+    if (!has("local.epochs")) {
+      fill("local.steps", STEPS, USUAL);
+    }
+    if (has("local.class-weights")) {
+      fill(
+          "local.gradient-clipping-norm",
+          "none",
+          "default: clipping would undo local.class-weights");
+    }
+  }
+
+  /** LoRA's customary 0.0002 is too low for the few steps of a federation. */
+  private double adamRate() {
+    if (tunes("head-only")) {
+      return readsImages ? 0.002 : 0.01; // an image's vector is several times as long as a text's
+    }
+    return tunes("full") ? 0.00005 : writes ? 0.002 : 0.001;
+  }
+
+  /** Clipping bounds a step. Without it, a third of the rate already diverges. */
+  private double sgdRate() {
+    double rate = tunes("full") ? 0.03 : !tunes("head-only") ? 0.3 : readsImages ? 0.1 : 1;
+    if (noisy) {
+      return 3 * rate; // the mean of the records' clipped gradients is short
+    }
+    JsonNode bound = job.at("/local/gradient-clipping-norm");
+    boolean unclipped =
+        has("local.gradient-clipping-norm") ? !bound.isNumber() : has("local.class-weights");
+    return rate / (unclipped ? 15 : Math.min(15, Math.max(1, bound.asDouble())));
+  }
+
+  /**
+   * With the usual values, LoRA learns next to nothing under DP-SGD. AdamW divides by the size of
+   * the noise, so the useful part of a step is about learning rate · batch size ÷ sigma, while
+   * every value walks at random by the learning rate.
+   */
+  private void fillPrivate() {
+    String why = "default under DP-SGD";
+    if (tunes("lora") || (readsImages && tunes("head-only"))) {
+      fill("local.batch-size", writes ? 16 : 64, why);
+    }
+    if (tunes("lora")) {
+      fill("model.tuning.freeze-a", true, why);
+      double steps = job.path("rounds").asDouble() * job.at("/local/steps").asInt(STEPS);
+      // A trained A multiplies the noise of B, and a longer walk needs shorter steps.
+      double rate =
+          (writes ? 0.003 : 0.01)
+              * (job.at("/model/tuning/freeze-a").asBoolean() ? 1 : 0.5)
+              * Math.sqrt(100 / Math.max(100, steps));
+      fill("local.learning-rate", rounded(rate), why);
+    }
+  }
+
+  private void fillUnderSolvedHead() {
+    String why = "default under a solved head";
+    fill("local.batch-size", 8, why);
+    if (!has("local.learning-rate")) {
+      // At one rate, Adam changes a layer's output in proportion to its width. MiniLM's is 384.
+      double rate = (model.head().perToken() ? 0.003 : 0.001) * Math.min(1, 384.0 / model.width());
+      fill("local.learning-rate", rounded(rate), why);
+      fill("local.final-learning-rate", rounded(rate / 3), why);
+    }
+  }
+
+  /** The share of words outside entities is assumed, so it tells nothing about any site. */
+  private void fillPrior(List<String> classes) {
+    if (model.head().kind() == HeadRules.Kind.TOKEN_CLASSIFICATION
+        && !stated.startsFromWeights()
+        && !model.base().classifier()
+        && classes.contains(Tag.OUTSIDE)) {
+      double outside = 0.9;
+      double other = rounded((1 - outside) / (classes.size() - 1));
+      fill(
+          "model.head.prior",
+          classes.stream().map(tag -> tag.equals(Tag.OUTSIDE) ? outside : other).toList(),
+          "default: most words are no entity");
+    }
+  }
+
+  private void fillSteps() {
+    boolean spreads = stated.takes(NewDefault.PASS_OVER_ALL_ROUNDS);
+    if (readsImages
+        && tunes("head-only")
+        && !has("local.batch-size")
+        && !UnresolvedJob.augments(job)) {
+      fillImageHead(spreads);
+      return;
+    }
+    String why = "default: a round follows the site's data";
+    // A language model's step is slow, so its one pass is spread over all rounds.
+    fill("local.site-steps", writes && spreads ? onePass(1) : TunedDefaults.BY_DATA, why);
+    if (!writes && stated.takes(NewDefault.PASS_EACH_ROUND)) {
+      fill("local.epochs", 1, why);
+    }
+    if (!has("local.batch-size") && tunes("lora")) {
+      int batch = model.head().perToken() ? 2 : 4;
+      fill("local.batch-size", batch, "default for LoRA without a solved head");
+      if (!has("local.epochs")) {
+        fill("local.steps", (writes ? 40 : 160) / batch, USUAL);
+      }
+      // A language model starts close to its goal, and momentum overshoots it within a few rounds.
+      if (!writes
+          && job.at("/algorithm/name").asText("fedavg").equals("fedavg")
+          && job.at("/round/cohort").asInt() > 1) {
+        fill("server", SERVER, "default for LoRA without a solved head");
+      }
+    }
+  }
+
+  private void fillImageHead(boolean spreads) {
+    String why = "default for a head on images";
+    int steps = 60; // each image is encoded once, so further steps cost next to nothing
+    fill("local.steps", steps, why);
+    if (spreads) {
+      fill("local.site-steps", onePass(steps), why);
+    }
+    if (!has("local.learning-rate")) {
+      // At a constant rate, a regression's answers swing from round to round.
+      fill("local.final-learning-rate", 0.0001, why);
+    }
+  }
+
+  private static SiteSteps onePass(int minSteps) {
+    return new SiteSteps(minSteps, LocalTraining.MAX_STEPS, 1);
+  }
+
+  /** Fills the keys that depend on the whole job, which the other keys make. */
+  void fillLast(JobSpec whole, Pretrained checkpoint) {
+    List<Integer> frozen = checkpoint.frozenTokens((TransformerConfig) whole.modelConfig());
+    if (!frozen.isEmpty()
+        && tunes("lora")
+        && !stated.states("model.tuning.tokens")
+        && !stated.startsFromWeights()
+        && stated.takes(NewDefault.TRAINED_TOKENS)) {
+      fill("model.tuning.tokens", frozen, "default: the base never learned these tokens");
+    }
+    if (has("aggregation") || !stated.takes(NewDefault.FULL_WEIGHTS)) {
+      return;
+    }
+    String why = USUAL + ": a site counts with all its examples";
+    fill("aggregation", AggregationRules.UNBOUNDED, why);
+    if (whole.masksUpdates()) {
+      // Weights and precision share the bits of a masked value. With ten bits after the point,
+      // rounding moves a mean over 100 examples by about 0.00001.
+      int spareBits = Math.max(0, whole.maskFormat().scaleBits() - 10);
+      double weight = Math.scalb(whole.update().maxWeight().doubleValue(), spareBits);
+      fill("update.max-weight", Math.min(StatedMarks.WEIGHT, (long) weight), why);
+    }
+  }
+
+  private void fill(String key, Object value, String why) {
+    if (JobKeys.fill(job, key, value)) {
+      reasons.put(key, why);
+    }
+  }
+
+  private boolean has(String key) {
+    return JobKeys.has(job, key);
+  }
+
+  private boolean is(String key, String value) {
+    return JobKeys.at(job, key).asText().equals(value);
+  }
+
+  private boolean tunes(String kind) {
+    return is("model.tuning.kind", kind);
+  }
+
+  private static double rounded(double value) {
+    return BigDecimal.valueOf(value).round(new MathContext(2)).doubleValue();
+  }
+}

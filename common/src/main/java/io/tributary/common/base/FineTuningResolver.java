@@ -1,0 +1,199 @@
+package io.tributary.common.base;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.common.base.FineTuningDefaults.NewDefault;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.keys.HeadObstacles;
+import io.tributary.common.job.internal.keys.JobKeys;
+import io.tributary.common.model.HeadRules;
+import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.model.TuningRules;
+import io.tributary.common.model.VisionRules;
+import io.tributary.common.older.marks.StatedMarks;
+import io.tributary.common.store.Json;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.IntSupplier;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** Makes a whole job of stated keys, a checkpoint and the defaults. Use it for one call. */
+@NullMarked
+final class FineTuningResolver {
+  private final StatedJob stated;
+  private final UnresolvedJob asked;
+  private final Pretrained checkpoint;
+  private final ObjectNode job;
+  private final Map<String, String> reasons = new HashMap<>();
+
+  private FineTuningResolver(StatedJob stated) {
+    this.stated = stated;
+    this.asked = stated.unresolved().orElseThrow();
+    this.checkpoint = Objects.requireNonNull(stated.pretrained());
+    this.job = asked.keys.deepCopy();
+  }
+
+  static StatedJob.Resolved resolve(StatedJob stated, IntSupplier sites) {
+    StatedJob.Resolved trained = new FineTuningResolver(stated).resolve(sites, false);
+    if (FineTuningDefaults.whyHeadIsTrained(stated).isPresent()
+        || !(stated.asksForSolvedHead() || stated.takes(NewDefault.SOLVED_HEAD))) {
+      return trained;
+    }
+    StatedJob.Resolved solved =
+        new FineTuningResolver(stated).resolve(trained.job().round()::cohort, true);
+    if (stated.asksForSolvedHead() && !Exchanges.areIn(solved.job())) {
+      throw new IllegalArgumentException(HeadObstacles.refusal(solved.job()));
+    }
+    return Exchanges.areIn(solved.job()) ? solved : trained;
+  }
+
+  private StatedJob.Resolved resolve(IntSupplier sites, boolean solvesHead) {
+    StatedMarks.mark(job, key -> true);
+    job.withObjectProperty("model").remove(List.of("from", "revision", "chat-format", "head"));
+    replaceTokensByIds();
+    TransformerConfig start =
+        stated.startsFromWeights() && stated.takes(NewDefault.SETTINGS_OF_INITIAL_WEIGHTS)
+            ? stated.start()
+            : null;
+    HeadRules.Pooling pooling = asked.pooling();
+    if (start != null) {
+      fillFrom(start);
+      if (pooling == null
+          && start.head().poolsDirectly()
+          && !checkpoint.model().head().perToken()) {
+        pooling = start.head().pooling();
+        reasons.put("model.head.pooling", "as in model.initial-weights");
+      }
+    }
+    TransformerConfig model =
+        checkpoint.pooledBy(
+            pooling == null ? FineTuningDefaults.pooling(stated, checkpoint) : pooling);
+    FineTuningDefaults defaults = new FineTuningDefaults(stated, job, model, reasons);
+    if (model.base().vision() != null) {
+      requireNoStatedSize();
+    }
+    defaults.fillModel(checkpoint.tokens());
+    addModel(model, pooling);
+    defaults.fillRounds(sites);
+    defaults.fillTraining(solvesHead, checkpoint.classes());
+    defaults.fillLast(JobKeys.job(job, stated.source()), checkpoint);
+    fill("local.head", solvesHead ? "solved" : null, "default for a new head");
+    JobSpec whole = JobKeys.job(job, stated.source());
+    if (stated.takes(NewDefault.TRAINED_TOKENS)) {
+      checkpoint.warnOfFrozenTokens((TransformerConfig) whole.modelConfig());
+    }
+    return new StatedJob.Resolved(
+        stated, start == null ? whole : stated.withNewHeadIfItHadOne(whole, start.base()), reasons);
+  }
+
+  /** The job must have the tensors of its initial weights, and prepare images as their job did. */
+  private void fillFrom(TransformerConfig start) {
+    String why = "as in model.initial-weights";
+    if (job.at("/model/tuning/kind").asText("lora").equals(start.tuning().kind().toString())) {
+      fill(
+          "model.tuning.tokens",
+          stated.states("model.tuning.tokens") ? null : start.tuning().tokens(),
+          why);
+      fill(
+          "model.tuning.freeze-a",
+          start.tuning().kind() == TuningRules.Kind.LORA ? start.tuning().freezesA() : null,
+          why);
+    }
+    VisionRules.of(start)
+        .ifPresent(
+            vision -> {
+              fill("data.whole-image", vision.wholeImage(), why);
+              fill("data.window", vision.window(), why);
+            });
+  }
+
+  private void addModel(TransformerConfig model, HeadRules.@Nullable Pooling pooling) {
+    ObjectNode keys = job.withObjectProperty("model");
+    if (keys.get("context-length").asLong() > model.contextLength()) {
+      throw asked.refused(
+          "model.context-length is %s but %s has %s positions: lower it"
+              .formatted(keys.get("context-length"), asked.from(), model.contextLength()));
+    }
+    JobKeys.of(model)
+        .properties()
+        .forEach(part -> keys.putIfAbsent(part.getKey(), part.getValue()));
+    if (pooling != null) {
+      if (model.head().perToken()) {
+        throw asked.refused(
+            "model.head.pooling is %s but a head for %s answers at every token: leave it out"
+                .formatted(pooling, model.head().kind()));
+      }
+      keys.withObjectProperty("head").put("pooling", pooling.toString());
+    }
+    fill("model.head.prior", asked.statedHead.prior(), "stated");
+    TaskKeys.moveIntoHead(job, model, stated.source());
+    ImageKeys.moveIntoBase(job, stated.source());
+    List<String> answers = checkpoint.classes();
+    if (asked.classes() == null) {
+      fill("data.classes", answers, "from the checkpoint");
+    } else if (answers != null && !answers.equals(asked.classes())) {
+      orderClasses(job.withObjectProperty("data"), answers);
+    }
+  }
+
+  private void replaceTokensByIds() {
+    if (!stated.states("model.tuning.tokens")) {
+      return;
+    }
+    JsonNode tokens = job.withObject("/model/tuning").remove("tokens");
+    if (!tokens.isArray()) {
+      throw asked.refused(
+          "model.tuning.tokens is %s but must be a list, such as [\"<|im_end|>\"]"
+              .formatted(OneLine.of(tokens.toString())));
+    }
+    for (JsonNode token : tokens) {
+      Integer id =
+          token.isInt()
+              ? Integer.valueOf(token.asInt())
+              : checkpoint.tokens().named().get(token.asText());
+      if (id == null) {
+        throw asked.refused(
+            "model.tuning.tokens has %s, which is not among the added tokens of %s: name one of those, or give a token's id"
+                .formatted(OneLine.of(token.toString()), asked.from()));
+      }
+      job.withArray("/model/tuning/tokens").add(id);
+    }
+  }
+
+  private void requireNoStatedSize() {
+    for (String key : List.of("model.context-length", "data.image", "data.features")) {
+      if (stated.states(key)) {
+        throw asked.refused(
+            "%s is stated, but %s brings its own size of images: leave it out"
+                .formatted(key, asked.from()));
+      }
+    }
+  }
+
+  /**
+   * A trained head has the job's classes in another letter case: they keep their spelling, and take
+   * the order of its logits.
+   */
+  private void orderClasses(ObjectNode data, List<String> answers) {
+    List<String> order = answers.stream().map(name -> name.toLowerCase(Locale.ROOT)).toList();
+    List<String> ordered =
+        asked.classes().stream()
+            .sorted(Comparator.comparingInt(name -> order.indexOf(name.toLowerCase(Locale.ROOT))))
+            .toList();
+    (data.path("label").hasNonNull("classes") ? data.withObjectProperty("label") : data)
+        .set("classes", Json.MAPPER.valueToTree(ordered));
+  }
+
+  private void fill(String key, @Nullable Object value, String why) {
+    if (value != null && JobKeys.fill(job, key, value)) {
+      reasons.put(key, why);
+    }
+  }
+}

@@ -1,0 +1,156 @@
+package io.tributary.common.base;
+
+import io.tributary.common.algorithm.AggregationRules;
+import io.tributary.common.algorithm.Algorithm;
+import io.tributary.common.algorithm.Custom;
+import io.tributary.common.algorithm.LocalTraining;
+import io.tributary.common.algorithm.ServerRules;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.keys.HeadObstacles;
+import io.tributary.common.job.internal.keys.JobKeys;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.NullMarked;
+
+/** Tells a user which method a job takes, why it is a weaker one, and which keys do nothing. */
+@NullMarked
+public final class JobMethod {
+  private JobMethod() {}
+
+  /** Names the method of a job that fine-tunes a pretrained model. */
+  public static Optional<String> name(JobSpec job) {
+    if (job.model().base() == null || job.rounds() == 0) {
+      return Optional.empty();
+    }
+    String tuning =
+        switch (job.model().tuning().kind()) {
+          case LORA -> "LoRA";
+          case FULL -> "full fine-tuning";
+          case BIAS_ONLY -> "tuning of the biases";
+          case HEAD_ONLY -> "a frozen base";
+        };
+    String head =
+        Exchanges.areIn(job)
+            ? " with a head that is solved as on pooled data"
+            : hasHead(job) ? " with a head that is trained by local steps" : "";
+    return Optional.of(tuning + head + (job.protectsRecords() ? ", under DP-SGD" : ""));
+  }
+
+  private static boolean hasHead(JobSpec job) {
+    return job.model().base() != null && !job.model().textConfig().head().languageModel();
+  }
+
+  /** Returns a line for a weaker method, and one for each reason why stated keys have no effect. */
+  public static List<String> warnings(StatedJob stated, JobSpec job) {
+    List<String> lines = new ArrayList<>();
+    if (stated.asksForSolvedHead() && !Exchanges.areIn(job)) {
+      lines.add("local.head: solved has no effect, because " + whyTrained(stated, job) + ".");
+    } else if (hasHead(job) && job.rounds() > 0 && !Exchanges.areIn(job)) {
+      lines.add(
+          "The head is trained and not solved, which is weaker at unequal sites, because "
+              + whyTrained(stated, job)
+              + ".");
+    }
+    if (!stated.isCopy()) {
+      List<String> keys =
+          new ArrayList<>(JobKeys.names(stated.keys()).filter(stated::states).toList());
+      // A bound that is turned off is off as stated.
+      keys.removeIf(
+          key ->
+              key.equals("local.head") || JobKeys.at(stated.keys(), key).asText().equals("none"));
+      for (Unused rule : unused(job)) {
+        List<String> named =
+            keys.stream().filter(key -> rule.applies() && key.matches(rule.keys())).toList();
+        if (keys.removeAll(named)) {
+          lines.add(
+              "%s %s no effect, because %s."
+                  .formatted(
+                      OneLine.of(String.join(", ", named)),
+                      named.size() == 1 ? "has" : "have",
+                      rule.why()));
+        }
+      }
+    }
+    return lines;
+  }
+
+  private static String whyTrained(StatedJob stated, JobSpec job) {
+    // The defaults that go with a trained head are not its cause.
+    JobSpec chosen = job;
+    if (!Custom.isIn(job.aggregation(), job.server())) {
+      chosen = stated.choseServerOf(job) ? chosen : chosen.withServer(ServerRules.DEFAULT);
+      chosen =
+          stated.states("aggregation")
+              ? chosen
+              : chosen.withAggregation(AggregationRules.UNBOUNDED);
+    }
+    Optional<String> obstacle = HeadObstacles.in(chosen);
+    if (stated.impliedHead() == LocalTraining.Head.TRAINED) {
+      return obstacle.orElse(FineTuningDefaults.OWN_FUNCTIONS);
+    } else if (!stated.states("model.from")) {
+      return obstacle.orElse("the job does not state local.head: solved");
+    }
+    return obstacle
+        .or(() -> FineTuningDefaults.whyHeadIsTrained(stated))
+        .orElse(
+            "the job takes the defaults of an earlier release, for an older site, a site's policy or a run that began with them");
+  }
+
+  /** Where it applies, the keys that match a pattern change nothing. */
+  private record Unused(boolean applies, String keys, String why) {}
+
+  private static List<Unused> unused(JobSpec job) {
+    String bounds = "aggregation.max-(share|norm-ratio)";
+    return List.of(
+        new Unused(
+            job.rounds() == 0,
+            "(local|server|update|aggregation|algorithm).*|keep|stop-after|evaluate.(every|target-accuracy)",
+            "the job trains nothing"),
+        new Unused(
+            Exchanges.areAllOf(job),
+            "local.(?!class-weights).*|server.*|update.*|round.over-selection",
+            "a head-only job with a solved head takes no steps and sends no updates"),
+        new Unused(
+            Exchanges.areIn(job), "model.head.prior", "solving the head replaces its first biases"),
+        new Unused(
+            job.protectsRecords(),
+            "local.gradient-clipping-norm",
+            "DP-SGD clips each record's gradient by its own rule"),
+        new Unused(
+            job.protectsRecords(),
+            "data.stratified",
+            "DP-SGD draws its validation records by chance"),
+        new Unused(job.masksUpdates(), bounds, "secure aggregation hides the single updates"),
+        new Unused(
+            job.needs(Algorithm.Need.PLAIN_MEAN),
+            bounds,
+            "the algorithm takes every update as it is"),
+        new Unused(
+            job.round().cohort() < AggregationRules.FEWEST_BOUNDED,
+            bounds,
+            "bounds need a cohort of at least " + AggregationRules.FEWEST_BOUNDED),
+        new Unused(
+            job.rounds() == 1,
+            ".*(final-learning-rate|learning-rate-schedule)",
+            "the job has only one round"),
+        new Unused(
+            job.local().learningRate().equals(job.local().finalLearningRate()),
+            "local.learning-rate-schedule",
+            "local.final-learning-rate equals the first rate"),
+        new Unused(
+            job.server().learningRate().equals(job.server().finalLearningRate()),
+            "server.learning-rate-schedule",
+            "server.final-learning-rate equals the first rate"),
+        new Unused(
+            job.stopAfter() != null && job.stopAfter() >= job.rounds(),
+            "stop-after",
+            "the job has no more rounds than that"),
+        new Unused(
+            hasHead(job) && job.model().base().classifier(),
+            "data.label.(range|mean|deviation)",
+            "the checkpoint's own head answers in the label's unit"));
+  }
+}

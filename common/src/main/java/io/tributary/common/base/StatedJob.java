@@ -1,0 +1,281 @@
+package io.tributary.common.base;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.common.algorithm.LocalTraining.Head;
+import io.tributary.common.base.FineTuningDefaults.NewDefault;
+import io.tributary.common.config.Checks;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.config.YamlTree;
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.keys.JobKeys;
+import io.tributary.common.job.internal.keys.TableDefaults;
+import io.tributary.common.model.BaseModel;
+import io.tributary.common.model.KebabCase;
+import io.tributary.common.model.ModelConfig;
+import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.older.marks.StatedMarks;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.IntSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A job as it was written. {@link #resolve} is the one function that turns it into a whole job. It
+ * is stored beside that job, outside its digest, and no site gets it.
+ *
+ * @param source how messages call it
+ * @param pretrained what {@code model.from} names, once that was read
+ * @param start the model of {@code model.initial-weights}, if it is known
+ * @param impliedHead the default that {@code --from-head} or a simulation's functions call for
+ * @param defaults the names of the {@link NewDefault}s that it takes, so that it resumes with these
+ */
+@NullMarked
+public record StatedJob(
+    ObjectNode keys,
+    String source,
+    @Nullable Pretrained pretrained,
+    @Nullable TransformerConfig start,
+    @Nullable Head impliedHead,
+    List<String> defaults) {
+  private static final int FORMAT = 1;
+  private static final List<String> ALL =
+      Stream.of(NewDefault.values()).map(KebabCase::of).toList();
+
+  /** A whole job, and the reason of each key or group that a rule has filled. */
+  public record Resolved(StatedJob stated, JobSpec job, Map<String, String> reasons) {}
+
+  record Stored(
+      int format,
+      ObjectNode keys,
+      @Nullable Pretrained pretrained,
+      @Nullable TransformerConfig start,
+      @Nullable Head impliedHead,
+      List<String> defaults) {
+    Stored {
+      Checks.required("keys", keys);
+      Checks.required("defaults", defaults);
+      if (keys.path("model").has("from")) {
+        Checks.required("pretrained", pretrained);
+      }
+    }
+  }
+
+  public static StatedJob of(ObjectNode keys, String source) {
+    return new StatedJob(keys, source, null, null, null, ALL);
+  }
+
+  /** Stands in where the stated keys are not known. It states every key. */
+  public static StatedJob copyOf(JobSpec job) {
+    return of(JobKeys.of(job), "job " + job.name());
+  }
+
+  /** Reads the text of a job's file. Its checkpoint is not read yet. */
+  public static StatedJob parse(byte[] yaml, String source) {
+    // The reader of the text names the line of an error.
+    JobSpec asText =
+        UnresolvedJob.of(yaml, source).isPresent()
+            ? null
+            : ConfigReader.readYamlText(yaml, JobSpec.class, source);
+    StatedJob stated = of((ObjectNode) YamlTree.read(yaml, source, JobSpec.class), source);
+    return asText == null || stated.gives(asText) ? stated : copyOf(asText);
+  }
+
+  /** A tree loses the spelling of a bare name such as 007 where a group of keys may stand too. */
+  private boolean gives(JobSpec job) {
+    try {
+      return resolve(() -> 1).job().equals(job);
+    } catch (UserErrorException e) {
+      return false;
+    }
+  }
+
+  /**
+   * Returns the whole job.
+   *
+   * @param sites how many there are; asked only if the job leaves its cohort to them
+   */
+  public Resolved resolve(IntSupplier sites) {
+    try {
+      if (keys.path("model").has("from")) {
+        return FineTuningResolver.resolve(this, sites);
+      }
+    } catch (IllegalArgumentException e) {
+      throw UserErrorException.usage(source + ": " + e.getMessage(), e);
+    }
+    ObjectNode job = keys.deepCopy();
+    StatedMarks.mark(job, key -> !isCopy());
+    Map<String, String> reasons = new HashMap<>();
+    TableDefaults.fillIn(job).forEach(key -> reasons.put(key, "default for a table"));
+    return new Resolved(this, JobKeys.job(job, source), reasons);
+  }
+
+  /** Returns what it asks of its checkpoint; empty without {@code model.from}. */
+  public Optional<UnresolvedJob> unresolved() {
+    return keys.path("model").has("from")
+        ? Optional.of(new UnresolvedJob(keys.deepCopy(), source))
+        : Optional.empty();
+  }
+
+  /** Whether its keys are those of a whole job, so that they do not tell what a user chose. */
+  public boolean isCopy() {
+    return !keys.path("model").has("from") && JobKeys.hasAllDefaults(keys);
+  }
+
+  public boolean states(String key) {
+    return JobKeys.has(keys, key);
+  }
+
+  /** Initial weights may be of an earlier release, so no newer default may change their tensors. */
+  public boolean startsFromWeights() {
+    return states("model.initial-weights");
+  }
+
+  boolean asksForSolvedHead() {
+    return keys.at("/local/head").asText().equals(Exchanges.SOLVED);
+  }
+
+  /** Whether a user has chosen the job's server optimizer. A copy holds the default one too. */
+  public boolean choseServerOf(JobSpec job) {
+    return states("server")
+        && !(isCopy()
+            && TunedDefaults.followsData(job)
+            && job.server().equals(FineTuningDefaults.SERVER));
+  }
+
+  /** Whether a key that the job leaves open gets this default. */
+  public boolean takes(NewDefault wanted) {
+    return defaults.contains(KebabCase.of(wanted));
+  }
+
+  /** Returns the {@link Submission#openKeys}. A list of sites states the cohort too. */
+  public Set<String> openKeys() {
+    return Stream.of(Submission.COHORT, Submission.QUORUM)
+        .filter(
+            key ->
+                states("model.from")
+                    && !states(Submission.COHORT)
+                    && !states(key.equals(Submission.COHORT) ? "sites" : key))
+        .collect(Collectors.toSet());
+  }
+
+  public StatedJob on(Pretrained checkpoint) {
+    return new StatedJob(keys, source, checkpoint, start, impliedHead, defaults);
+  }
+
+  public StatedJob implying(Head head) {
+    return new StatedJob(keys, source, pretrained, start, head, defaults);
+  }
+
+  /** Returns it with only those of its defaults that pass a test. */
+  public StatedJob taking(Predicate<NewDefault> wanted) {
+    return new StatedJob(
+        keys,
+        source,
+        pretrained,
+        start,
+        impliedHead,
+        Stream.of(NewDefault.values()).filter(wanted.and(this::takes)).map(KebabCase::of).toList());
+  }
+
+  /** Returns it with the model of its initial weights, if that has the same checkpoint. */
+  public StatedJob startingFrom(ModelConfig weights) {
+    return weights instanceof TransformerConfig model && hasCheckpoint(model.base())
+        ? new StatedJob(keys, source, pretrained, model, impliedHead, defaults)
+        : this;
+  }
+
+  public boolean hasCheckpoint(@Nullable BaseModel base) {
+    return pretrained != null
+        && base != null
+        && base.digest().equals(pretrained.model().base().digest());
+  }
+
+  /** Returns a new job with edited keys. The values are YAML. */
+  public StatedJob edited(List<String> unset, Map<String, String> set, String option, String name) {
+    ObjectNode changed = keys.deepCopy();
+    unset.forEach(key -> JobKeys.unset(changed, key));
+    JobKeys.set(changed, option, set);
+    return of(changed, name).knowing(this);
+  }
+
+  /** Returns it with what was read for another job, as far as that still holds. */
+  public StatedJob knowing(StatedJob other) {
+    Predicate<String> same = key -> JobKeys.at(keys, key).equals(JobKeys.at(other.keys, key));
+    boolean sameModel =
+        unresolved().flatMap(own -> other.unresolved().filter(own::asksNoMoreThan)).isPresent();
+    boolean sameStart =
+        startsFromWeights() && Stream.of("model.from", "model.initial-weights").allMatch(same);
+    return new StatedJob(
+        keys,
+        source,
+        sameModel ? other.pretrained : null,
+        sameStart ? other.start : null,
+        sameStart && readsTheDataOf(other) ? other.impliedHead : null,
+        defaults);
+  }
+
+  /** Returns it for the case that its initial weights are the result of another job. */
+  public StatedJob continuing(StatedJob before, JobSpec result) {
+    StatedJob next = startingFrom(result.modelConfig());
+    // Solving on other data would forget what the head has learned.
+    return Exchanges.areIn(result) && readsTheDataOf(before) ? next.implying(Head.SOLVED) : next;
+  }
+
+  private boolean readsTheDataOf(StatedJob other) {
+    return Stream.of("sites", "dataset")
+        .allMatch(key -> keys.path(key).equals(other.keys.path(key)));
+  }
+
+  /** Release e71cf6d4 replaced a trained head whose classes had another letter case. */
+  public JobSpec withNewHeadIfItHadOne(JobSpec job, BaseModel before) {
+    List<String> classes = unresolved().orElseThrow().classes();
+    if (!hasCheckpoint(before)
+        || before.classifier()
+        || !job.model().base().classifier()
+        || classes == null) {
+      return job;
+    }
+    JobSpec replaced = Kinds.with(job, "model", Kinds.with(job.model(), "base", before));
+    return job.data().classes() == null
+        ? replaced
+        : Kinds.with(replaced, "data", Kinds.with(job.data(), "classes", classes));
+  }
+
+  public String toJson() {
+    return new String(
+        ConfigReader.toCanonicalJson(
+            new Stored(FORMAT, keys, pretrained, start, impliedHead, defaults)),
+        StandardCharsets.UTF_8);
+  }
+
+  /** Reads {@link #toJson}. */
+  public static StatedJob fromJson(String json, String source) {
+    byte[] bytes = json.getBytes(StandardCharsets.UTF_8);
+    JsonNode format = ConfigReader.readJson(bytes, JsonNode.class, source).path("format");
+    if (format.asInt() != FORMAT) {
+      throw UserErrorException.usage(
+          "%s: the stated keys have format %s, but this version reads format %s: upgrade Tributary"
+              .formatted(source, format.asInt(), FORMAT));
+    }
+    Stored stored = ConfigReader.readJson(bytes, Stored.class, source);
+    return new StatedJob(
+        stored.keys(),
+        source,
+        stored.pretrained(),
+        stored.start(),
+        stored.impliedHead(),
+        stored.defaults());
+  }
+}

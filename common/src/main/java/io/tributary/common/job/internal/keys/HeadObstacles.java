@@ -1,0 +1,95 @@
+package io.tributary.common.job.internal.keys;
+
+import io.tributary.common.algorithm.AggregationRules;
+import io.tributary.common.algorithm.Algorithm;
+import io.tributary.common.algorithm.Custom;
+import io.tributary.common.algorithm.FedAvg;
+import io.tributary.common.algorithm.ServerRules;
+import io.tributary.common.algorithm.UpdateRules;
+import io.tributary.common.analysis.SumFormat;
+import io.tributary.common.head.HeadShape;
+import io.tributary.common.head.LastLayer;
+import io.tributary.common.job.DataRules;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.ModelSpec;
+import io.tributary.common.job.PrivacyRules;
+import io.tributary.common.job.RoundRules;
+import io.tributary.common.model.TuningRules;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** What rules out a solved head, whatever {@code local.head} says. */
+public record HeadObstacles(
+    ModelSpec model,
+    DataRules data,
+    RoundRules round,
+    UpdateRules update,
+    AggregationRules aggregation,
+    ServerRules server,
+    @Nullable PrivacyRules privacy,
+    Algorithm algorithm) {
+  public static Optional<String> in(JobSpec job) {
+    return job.rounds() == 0
+        ? Optional.of("the job has no rounds")
+        : new HeadObstacles(
+                job.model(),
+                job.data(),
+                job.round(),
+                job.update(),
+                job.aggregation(),
+                job.server(),
+                job.privacy(),
+                job.algorithmUsed())
+            .first();
+  }
+
+  /** Returns the first one, in words that can follow "because". */
+  public Optional<String> first() {
+    int size =
+        model.base() == null
+            ? 0
+            : LastLayer.of(model.textConfig()).map(last -> last.shape().size()).orElse(0);
+    String why = null;
+    if (size == 0) {
+      why =
+          model.base() != null && model.base().classifier()
+              ? "solving would discard the checkpoint's own head"
+              : "the job puts no new head on a pretrained model";
+    } else if (privacy != null && privacy.protect() == PrivacyRules.Protect.RECORD) {
+      why = "privacy.protect is record, and the sums of a solve have no noise";
+    } else if (size > HeadShape.MAX_COEFFICIENTS) {
+      why =
+          "it has %s weights, and at most %s are solved"
+              .formatted(size, HeadShape.MAX_COEFFICIENTS);
+    } else if (round.cohort() > SumFormat.MAX_SITES) {
+      why = "round.cohort is above " + SumFormat.MAX_SITES;
+    } else if (!(algorithm instanceof FedAvg)) {
+      why = needsUpdates("algorithm.name " + algorithm.name());
+    } else if (Custom.isIn(aggregation, server)) {
+      why = needsUpdates("the simulation's own function");
+    } else if (model.personal() != null) {
+      why = needsUpdates("model.personal");
+    } else if (update.encoding().feedsErrorBack()) {
+      why = needsUpdates("update.encoding " + update.encoding().name());
+    } else if (update.clippingNorm() != null) {
+      why = "update.clipping-norm cannot bound the sums of a solve";
+    } else if (!aggregation.equals(AggregationRules.UNBOUNDED)) {
+      why = "the job's aggregation is not the weighted mean without bounds";
+    } else if (data.augment() != null && model.tuning().kind() == TuningRules.Kind.HEAD_ONLY) {
+      why = "data.augment changes the vectors in every step";
+    } else if (server.optimizer().stateVectors() > 0) {
+      why = needsUpdates("server.optimizer " + server.optimizer().name());
+    }
+    return Optional.ofNullable(why);
+  }
+
+  private static String needsUpdates(String setting) {
+    return setting + " works on the updates of all trained tensors";
+  }
+
+  /** Returns the error for a job that asks for a solved head in vain. */
+  public static String refusal(JobSpec job) {
+    return "local.head is solved, but the head cannot be solved, because %s: change one of them, or see docs/design/solved-head.md"
+        .formatted(in(job).orElseThrow());
+  }
+}

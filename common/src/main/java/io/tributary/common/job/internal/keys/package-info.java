@@ -1,0 +1,2 @@
+/** A job as a tree of keys, and the rules that its reader applies. */
+package io.tributary.common.job.internal.keys;

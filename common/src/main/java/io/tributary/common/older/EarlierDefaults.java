@@ -1,0 +1,105 @@
+package io.tributary.common.older;
+
+import io.tributary.common.base.FineTuningDefaults.NewDefault;
+import io.tributary.common.base.FineTuningDefaults.NewDefault.Release;
+import io.tributary.common.base.StatedJob;
+import io.tributary.common.base.Submission;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.BaseModel;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Resolves stated keys as earlier releases did: for their sites, and for the jobs that they began.
+ */
+public final class EarlierDefaults {
+  private EarlierDefaults() {}
+
+  /** Returns a job of these keys with its fallbacks. */
+  public static Submission withFallbacks(StatedJob stated, JobSpec job) {
+    return new Submission(
+        job,
+        Stream.of(Release.values())
+            .filter(any -> stated.pretrained() != null)
+            .flatMap(release -> Stream.of(release.unknownToSites(), forPolicies(release)))
+            .filter(leftOut -> !leftOut.isEmpty())
+            .flatMap(leftOut -> without(leftOut, stated, job).stream())
+            .toList(),
+        stated.openKeys(),
+        Optional.of(stated));
+  }
+
+  /**
+   * Searches for the defaults of a job that was stored without its stated keys. If the file has
+   * changed, the result differs from the stored job, which the caller refuses as usual.
+   */
+  public static JobSpec continued(StatedJob stated, JobSpec today, JobSpec begun) {
+    JobSpec job = today;
+    for (Set<NewDefault> leftOut : earlierDefaults()) {
+      JobSpec earlier = without(leftOut, stated, today).orElse(job);
+      job = differences(earlier, begun) < differences(job, begun) ? earlier : job;
+    }
+    BaseModel before = begun.model().base();
+    if (stated.hasCheckpoint(before)
+        && before.chatFormat() == null
+        && !stated.states("model.chat-format")) {
+      BaseModel refusedThen = Kinds.with(job.model().base(), "chat-format", null);
+      job = Kinds.with(job, "model", Kinds.with(job.model(), "base", refusedThen));
+    }
+    return stated.withNewHeadIfItHadOne(job, before);
+  }
+
+  private static Optional<JobSpec> without(
+      Set<NewDefault> leftOut, StatedJob stated, JobSpec today) {
+    try {
+      JobSpec job =
+          stated.taking(each -> !leftOut.contains(each)).resolve(today.round()::cohort).job();
+      return Optional.of(stated.withNewHeadIfItHadOne(job, today.model().base()));
+    } catch (UserErrorException e) {
+      return Optional.empty(); // the stated keys need one of these defaults
+    }
+  }
+
+  /** What each release lacked, and what a build from between two releases may have lacked. */
+  private static List<Set<NewDefault>> earlierDefaults() {
+    return Stream.concat(
+            Stream.of(Release.values())
+                .flatMap(release -> Stream.of(release.unknownToSites(), release.laterDefaults())),
+            Stream.of(Set.of(NewDefault.WHOLE_IMAGE, NewDefault.PATIENT_IDS)))
+        .toList();
+  }
+
+  /**
+   * A site's policy may have been written for the very job that a release made of the file. But
+   * every fallback must still fit the job's initial weights.
+   */
+  private static Set<NewDefault> forPolicies(Release release) {
+    Set<NewDefault> leftOut = EnumSet.copyOf(release.laterDefaults());
+    leftOut.remove(NewDefault.SETTINGS_OF_INITIAL_WEIGHTS);
+    return leftOut;
+  }
+
+  /** Counts the parts with defaults that differ. A simulation's options may have changed some. */
+  private static long differences(JobSpec one, JobSpec other) {
+    return Stream.<Function<JobSpec, @Nullable Object>>of(
+            JobSpec::local,
+            JobSpec::data,
+            JobSpec::update,
+            JobSpec::aggregation,
+            JobSpec::server,
+            JobSpec::keep,
+            job -> job.model().base(),
+            job -> job.model().head(),
+            job -> job.model().tuning())
+        .filter(part -> !Objects.equals(part.apply(one), part.apply(other)))
+        .count();
+  }
+}

@@ -1,0 +1,36 @@
+package io.tributary.coordinator.internal.views;
+
+import io.tributary.common.base.StatedJob;
+import io.tributary.common.base.Submission;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.coordinator.JobReader;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.NullMarked;
+
+/** Finds the stored job that a file goes on with. */
+@NullMarked
+public final class BegunJobs {
+  private BegunJobs() {}
+
+  /** Returns the job of the same name with its stated keys. Only fine-tuning needs it. */
+  public static Optional<Submission> like(StatedJob file, Supplier<JobReader> jobs) {
+    try {
+      return file.pretrained() == null
+          ? Optional.empty()
+          : Optional.of(named(file.keys().path("name").asText(), jobs.get()));
+    } catch (UserErrorException e) {
+      return Optional.empty(); // a new home or a new job; its start reports anything else
+    }
+  }
+
+  public static Submission named(String name, JobReader jobs) {
+    return new Submission(
+        jobs.spec(name),
+        List.of(),
+        Set.of(),
+        jobs.stated(name).map(json -> StatedJob.fromJson(json, "job " + name)));
+  }
+}

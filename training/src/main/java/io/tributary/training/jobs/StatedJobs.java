@@ -1,0 +1,85 @@
+package io.tributary.training.jobs;
+
+import io.tributary.common.base.Pretrained;
+import io.tributary.common.base.StatedJob;
+import io.tributary.common.base.Submission;
+import io.tributary.common.base.UnresolvedJob;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.ModelConfig;
+import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.older.EarlierDefaults;
+import io.tributary.training.chat.ChatFormats;
+import io.tributary.training.pretrained.BaseImport;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.IntSupplier;
+import org.jspecify.annotations.NullMarked;
+
+/** Reads a job's stated keys with their checkpoint, and resolves them for a new or a begun run. */
+@NullMarked
+public final class StatedJobs {
+  private StatedJobs() {}
+
+  public static StatedJob read(Path file) {
+    return withCheckpoint(
+        StatedJob.parse(ConfigReader.bytesOf(file), file.toString()),
+        job -> JobFiles.imported(job, file.toAbsolutePath().resolveSibling("")));
+  }
+
+  /**
+   * For somebody who may not read this machine's files: {@code model.from} is never a directory.
+   */
+  public static StatedJob fromUntrustedYaml(String yaml, String source) {
+    return withCheckpoint(
+        StatedJob.parse(yaml.getBytes(StandardCharsets.UTF_8), source), JobFiles::fromHub);
+  }
+
+  static StatedJob withCheckpoint(StatedJob stated, Function<UnresolvedJob, BaseImport> bases) {
+    UnresolvedJob job = stated.unresolved().orElse(null);
+    if (job == null || stated.pretrained() != null) {
+      return stated;
+    }
+    Pretrained read = HeadPooling.of(bases.apply(job));
+    TransformerConfig model = ChatFormats.resolved(read.model(), job);
+    return stated.on(
+        new Pretrained(
+            model,
+            read.classes(),
+            read.pooling(),
+            read.embedsSentences(),
+            TrainedTokens.of(model, job)));
+  }
+
+  /**
+   * Returns the job with its fallbacks. One that has begun keeps the defaults that it began with.
+   *
+   * @param weights finds the model of a job's {@code model.initial-weights}
+   * @param begun the stored job of the same name
+   */
+  public static Submission submission(
+      StatedJob written,
+      IntSupplier sites,
+      Function<JobSpec, Optional<ModelConfig>> weights,
+      Optional<Submission> begun) {
+    StatedJob stated =
+        begun
+            .flatMap(Submission::stated)
+            .map(before -> written.taking(before::takes))
+            .orElse(written);
+    JobSpec job = stated.resolve(sites).job();
+    if (stated.pretrained() != null && stated.startsFromWeights() && stated.start() == null) {
+      stated = weights.apply(job).map(stated::startingFrom).orElse(stated);
+      job = stated.resolve(job.round()::cohort).job();
+    }
+    // Other keys may still mean the stored job, and an older release has stored no keys at all.
+    if (stated.pretrained() != null
+        && begun.isPresent()
+        && begun.get().stated().filter(before -> before.keys().equals(written.keys())).isEmpty()) {
+      job = EarlierDefaults.continued(stated, job, begun.get().job());
+    }
+    return EarlierDefaults.withFallbacks(stated, job);
+  }
+}
