@@ -58,6 +58,7 @@ import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -95,7 +96,7 @@ public final class AdminServer implements StudySubject, AutoCloseable {
   private final Function<String, LiveSheet> newSheet;
   private final BooleanSupplier ready;
   private final Map<String, LiveSheet> sheets = new NewestMap<>(MAX_SHEETS);
-  private final Map<JobView, List<Sheet.Section>> models = new NewestMap<>(MAX_SHEETS);
+  private final Map<String, List<Sheet.Section>> models = new NewestMap<>(MAX_SHEETS);
   private final Map<JobView, JobStatus> resting =
       Collections.synchronizedMap(new NewestMap<>(MAX_SHEETS));
 
@@ -204,7 +205,8 @@ public final class AdminServer implements StudySubject, AutoCloseable {
                 .live(details, all, words)
                 .sections());
     // They stand before the signed log and the job's text.
-    sections.addAll(sections.size() - 2, models.computeIfAbsent(job, this::modelFacts));
+    sections.addAll(
+        sections.size() - 2, models.computeIfAbsent(key + job.state(), any -> modelFacts(job)));
     return new Sheet(sections);
   }
 
@@ -244,8 +246,7 @@ public final class AdminServer implements StudySubject, AutoCloseable {
 
   private void measure(List<JobView> all, Metrics into, boolean siteNames) {
     SortedMap<String, Sites.LastWord> words = PageServer.soon(sites.lastWords());
-    for (JobState each : JobState.values()) {
-      ShownState state = each.shown();
+    for (ShownState state : Stream.of(JobState.values()).map(JobState::shown).distinct().toList()) {
       into.gauge(
           "jobs",
           "Jobs in each state",

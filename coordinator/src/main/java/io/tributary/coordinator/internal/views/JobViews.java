@@ -62,6 +62,8 @@ public final class JobViews {
   private final Map<String, SiteShares> shares = Collections.synchronizedMap(new NewestMap<>(64));
   private final Map<String, List<String>> checkpointNotes =
       Collections.synchronizedMap(new NewestMap<>(64));
+  private final Map<JobRow, List<String>> methodNotes =
+      Collections.synchronizedMap(new NewestMap<>(16));
   private List<JobView> listed; // null: to be read
 
   /**
@@ -157,7 +159,7 @@ public final class JobViews {
             : from -> recordsUntil(row, best).stream().skip(from).toList();
     return shares
         .computeIfAbsent(row.runId() + " " + best, any -> new SiteShares(ledger, row, recordsFrom))
-        .upTo(recent.get(recent.size() - 1));
+        .upTo(recent, /* allCount= */ best == null);
   }
 
   /** Leaves out the records after a checkpoint's. The newest checkpoint may have none yet. */
@@ -191,10 +193,14 @@ public final class JobViews {
     DataCoverage coverage = new DataCoverage(row.spec());
     records.forEach(coverage::add);
     StoredFallbacks stored = new StoredFallbacks(home);
-    StatedJob stated = stored.stated(row).orElseGet(() -> StatedJob.copyOf(row.spec()));
+    List<String> method =
+        methodNotes.computeIfAbsent(
+            row,
+            any ->
+                JobMethod.warnings(
+                    stored.stated(row).orElseGet(() -> StatedJob.copyOf(row.spec())), row.spec()));
     return Stream.concat(
-            Stream.concat(
-                stored.note(row).stream(), JobMethod.warnings(stated, row.spec()).stream()),
+            Stream.concat(stored.note(row).stream(), method.stream()),
             row.state().isEnded()
                 ? coverage.shortfalls().stream()
                 : Stream.concat(coverage.planned().stream(), coverage.cutWeights().stream()))

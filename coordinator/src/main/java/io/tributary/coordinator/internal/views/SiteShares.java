@@ -37,6 +37,7 @@ public final class SiteShares {
   private boolean knowsShares;
   private int recordsRead;
   private @Nullable RoundRecord newestSeen;
+  private @Nullable RoundRecord lastAdded;
 
   SiteShares(Ledger ledger, JobRow row, IntFunction<List<RoundRecord>> recordsFrom) {
     this.recordsFrom = recordsFrom;
@@ -45,10 +46,13 @@ public final class SiteShares {
     this.knowsShares = whyWithheld(row.spec()).isEmpty();
   }
 
-  /** Returns the sites by name. The ledger is read only if the job's newest record has changed. */
-  synchronized List<JobDetails.Contributor> upTo(RoundRecord newest) {
+  /** Returns the sites by name. The ledger is read only if the job's newest records leave a gap. */
+  synchronized List<JobDetails.Contributor> upTo(List<RoundRecord> recent, boolean allCount) {
+    RoundRecord newest = recent.get(recent.size() - 1);
     if (!newest.equals(newestSeen)) {
-      recordsFrom.apply(recordsRead).forEach(this::add);
+      int known = allCount && lastAdded != null ? recent.lastIndexOf(lastAdded) : -1;
+      (known < 0 ? recordsFrom.apply(recordsRead) : recent.subList(known + 1, recent.size()))
+          .forEach(this::add);
       newestSeen = newest;
     }
     return rounds.bySite().entrySet().stream()
@@ -88,6 +92,7 @@ public final class SiteShares {
     }
     rounds.add(record);
     recordsRead++;
+    lastAdded = record;
   }
 
   /** A record has the weights that sites claimed. The signed log says where they were cut. */
