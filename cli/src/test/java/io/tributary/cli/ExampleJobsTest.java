@@ -6,6 +6,7 @@ import io.tributary.client.SiteConfig;
 import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
+import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.ModelPresets;
 import io.tributary.common.model.TransformerConfig;
 import java.io.IOException;
@@ -33,7 +34,12 @@ class ExampleJobsTest {
               .map(
                   named ->
                       named.resolved(
-                          (TransformerConfig) ModelPresets.config("llama-tiny"), null, () -> 2))
+                          TransformerConfig.preset("llama-tiny")
+                              .edit()
+                              .base(new BaseModel("a", null, "0".repeat(64), 1, false, false))
+                              .build(),
+                          null,
+                          () -> 2))
               .orElseGet(() -> JobSpec.read(file));
       assertThat(job.rounds()).as(file.toString()).isPositive();
     }

@@ -26,8 +26,7 @@ class JobNewTextsTest {
                 .filter(line -> !line.startsWith("#")))
         .containsExactly(
             "name: reviews",
-            "rounds: 3",
-            "model: {from: sentence-transformers/all-MiniLM-L6-v2, tuning: {kind: lora}}",
+            "model: {from: sentence-transformers/all-MiniLM-L6-v2}",
             "data: {classes: [bad, good]}");
   }
 
@@ -38,7 +37,7 @@ class JobNewTextsTest {
     assertThat(
             here.run(
                 0, "job new --from ~sites --text body --label kind --model some/model --sites 3"))
-        .contains("[bad, fair, good]", "from: some/model,", "round: {cohort: 3}");
+        .contains("[bad, fair, good]", "from: some/model}", "round: {cohort: 3}");
   }
 
   @Test

@@ -77,7 +77,7 @@ class LabelTablesTest {
     here.write(
         "job.yaml",
         draft
-                .replaceFirst("rounds: \\d+", "rounds: 1")
+                .concat("rounds: 1\n")
                 .replaceFirst(
                     "from: [^,]+",
                     "from: '" + (kind == Kind.TEXTS ? "tiny" : ImageSites.DINOV2) + "'")

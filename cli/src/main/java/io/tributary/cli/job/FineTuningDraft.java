@@ -77,7 +77,6 @@ public final class FineTuningDraft {
     # A draft: read it before it goes anywhere. Every site and the coordinator will see it.
     # %s. See docs/how-to/%s.md
     name: %s
-
     model: {from: %s}
     """
             .formatted(

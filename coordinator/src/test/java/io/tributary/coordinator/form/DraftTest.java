@@ -221,10 +221,10 @@ survival   | analysis.time           | ''            | missing
   purpose: 'Triage: who is ill?'
   sites: [a, b]
   dataset: visits
-  rounds: 20
+
   round: {cohort: 2}
   model: {preset: logistic-regression}
-  local: {steps: 20, learning-rate: 0.02, batch-size: 64}
+
   data:
     label: {name: ill, classes: [no, yes]}
     features: [{name: age, range: [-1.5, 90], gap: 50}, {name: sex, values: [f, m]}]
