@@ -159,4 +159,11 @@ class JobMethodTest {
           .isEqualTo(0.001);
     }
   }
+
+  @Test
+  void statedKeysThatGiveAnotherJobAreNotKept() throws IOException {
+    Submission sent =
+        new Submission(job(stated("", DP_SGD)), List.of(), Set.of(), Optional.of(stated("", "")));
+    assertThat(Submission.read(sent.toJson(), "it").stated()).isEmpty();
+  }
 }

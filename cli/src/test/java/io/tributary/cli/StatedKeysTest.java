@@ -78,6 +78,8 @@ class StatedKeysTest {
       assertThat(here.run(0, "job clone first --name second" + SET_PRIVATE + CONFIG))
           .contains(WEAKER);
       assertThat(server.jobs().spec("second").join()).isEqualTo(wanted);
+      assertThat(here.run(2, "job clone first --name odd --set model.heads=2" + CONFIG))
+          .contains("model.heads");
       here.run(0, "job clone second --name third --unset privacy" + CONFIG);
       assertThat(server.jobs().spec("third").join().local())
           .isEqualTo(server.jobs().spec("first").join().local());

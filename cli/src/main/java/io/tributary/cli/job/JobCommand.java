@@ -497,6 +497,8 @@ final class JobCommand extends Noun {
               },
               warning -> err().println(BestRound.WARNING + OneLine.ofEach(warning)));
       if (print) {
+        JobMethod.warnings(job.stated().orElseGet(() -> StatedJob.copyOf(job.job())), job.job())
+            .forEach(line -> err().println(BestRound.WARNING + line));
         out().print(ConfigReader.toYaml(job.job()));
         out().flush();
         return 0;

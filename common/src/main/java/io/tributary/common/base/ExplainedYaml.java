@@ -49,6 +49,17 @@ public final class ExplainedYaml {
     ExplainedYaml yaml = new ExplainedYaml(stated, job);
     JobMethod.name(job).ifPresent(name -> yaml.out.append("# method: " + name + "\n"));
     JobMethod.warnings(stated, job).forEach(line -> yaml.out.append("# warning: " + line + "\n"));
+    if (job.keep() == null && job.rounds() > 0 && job.analysis() == null) {
+      yaml.out.append(
+          "# The job keeps its last round. A draft keeps its best one, unless other keys change that: see docs/reference/jobs.md\n");
+    }
+    if (job.data().features() != null
+        && !stated.isCopy()
+        && job.rounds() > 0
+        && yaml.today.reasons().isEmpty()) {
+      yaml.out.append(
+          "# The job states its rounds, rate and steps, so it takes none of the defaults for a table.\n");
+    }
     yaml.write(JobKeys.of(job), JobKeys.of(yaml.today.job()), "", 0);
     return yaml.out.toString();
   }

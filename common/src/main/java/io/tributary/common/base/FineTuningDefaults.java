@@ -204,7 +204,9 @@ public final class FineTuningDefaults {
       fill(
           "round.quorum",
           Math.min(cohort, Math.max(min, cohort / 2 + 1)),
-          "default: a majority of the sites");
+          min > 1
+              ? "default: a majority, and enough for secure aggregation"
+              : "default: a majority of the sites");
     }
     for (Timeout timeout : Timeout.values()) {
       fill("round." + timeout.key(), timeout.fineTuningMillis(), USUAL);
@@ -214,7 +216,10 @@ public final class FineTuningDefaults {
   void fillTraining(boolean solvesHead, @Nullable List<String> classes) {
     boolean sized = has("local.steps") || has("local.epochs");
     if (is("local.optimizer", "sgd") && stated.takes(NewDefault.SGD_RATE)) {
-      fill("local.learning-rate", rounded(sgdRate()), "default for local.optimizer: sgd");
+      fill(
+          "local.learning-rate",
+          rounded(sgdRate()),
+          "default for SGD with this tuning, clipping and privacy");
     }
     if (noisy) {
       fillPrivate();

@@ -57,10 +57,12 @@ public final class JobMethod {
     if (!stated.isCopy()) {
       List<String> keys =
           new ArrayList<>(JobKeys.names(stated.keys()).filter(stated::states).toList());
-      // A bound that is turned off is off as stated.
+      // A bound of the aggregation that is turned off is off as stated.
       keys.removeIf(
           key ->
-              key.equals("local.head") || JobKeys.at(stated.keys(), key).asText().equals("none"));
+              key.equals("local.head")
+                  || (key.startsWith("aggregation.")
+                      && JobKeys.at(stated.keys(), key).asText().equals("none")));
       for (Unused rule : unused(job)) {
         List<String> named =
             keys.stream().filter(key -> rule.applies() && key.matches(rule.keys())).toList();
@@ -123,6 +125,10 @@ public final class JobMethod {
             job.protectsRecords(),
             "data.stratified",
             "DP-SGD draws its validation records by chance"),
+        new Unused(
+            job.namedSites().size() == job.round().cohort(),
+            "round.over-selection",
+            "the cohort already has all named sites"),
         new Unused(job.masksUpdates(), bounds, "secure aggregation hides the single updates"),
         new Unused(
             job.needs(Algorithm.Need.PLAIN_MEAN),

@@ -89,13 +89,13 @@ public record StatedJob(
             ? null
             : ConfigReader.readYamlText(yaml, JobSpec.class, source);
     StatedJob stated = of((ObjectNode) YamlTree.read(yaml, source, JobSpec.class), source);
+    // A tree loses the spelling of a bare name such as 007 where a group of keys may stand too.
     return asText == null || stated.gives(asText) ? stated : copyOf(asText);
   }
 
-  /** A tree loses the spelling of a bare name such as 007 where a group of keys may stand too. */
-  private boolean gives(JobSpec job) {
+  boolean gives(JobSpec job) {
     try {
-      return resolve(() -> 1).job().equals(job);
+      return resolve(job.round()::cohort).job().equals(job);
     } catch (UserErrorException e) {
       return false;
     }
@@ -117,7 +117,14 @@ public record StatedJob(
     ObjectNode job = keys.deepCopy();
     StatedMarks.mark(job, key -> !isCopy());
     Map<String, String> reasons = new HashMap<>();
-    TableDefaults.fillIn(job).forEach(key -> reasons.put(key, "default for a table"));
+    TableDefaults.fillIn(job)
+        .forEach(
+            key ->
+                reasons.put(
+                    key,
+                    key.endsWith("rate")
+                        ? "default for a table with this model and optimizer"
+                        : "default for a table"));
     return new Resolved(this, JobKeys.job(job, source), reasons);
   }
 

@@ -167,8 +167,11 @@ public record Submission(
           "%s: fallbacks must be a list of at most %s groups of keys"
               .formatted(source, MAX_FALLBACKS));
     }
+    JobSpec job = JobKeys.job(keys, source);
+    // Keys that give another job would mislead whoever clones this one.
+    stated = stated.filter(known -> known.gives(job));
     return new Submission(
-        JobKeys.job(keys, source),
+        job,
         patches
             .valueStream()
             .map(patch -> JobKeys.job(patched(keys.deepCopy(), patch), source))

@@ -72,9 +72,10 @@ public record PrivacyRules(
     }
     if (protect == Protect.RECORD) {
       requireBounds(epsilon, delta, "privacy.protect record");
-    } else {
-      Checks.absent("privacy.epsilon", epsilon, "privacy.protect record");
-      Checks.absent("privacy.delta", delta, "privacy.protect record");
+    } else if (epsilon != null || delta != null) {
+      throw new IllegalArgumentException(
+          "privacy.%s belongs to privacy.protect record only: add protect: record, or the job has no differential privacy"
+              .formatted(epsilon != null ? "epsilon" : "delta"));
     }
   }
 

@@ -25,10 +25,16 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Changes a job's stated keys, for a clone or a sweep. The defaults then follow anew. */
 public final class JobChanges {
+
+  /** The keys of a pretrained model's architecture. Its weights would not fit another value. */
+  private static final Pattern OF_CHECKPOINT =
+      Pattern.compile(
+          "model\\.(?!(base|head|tuning|context-length|initial-weights|personal)\\b).*");
 
   private JobChanges() {}
 
@@ -51,7 +57,7 @@ public final class JobChanges {
       Submission clone = OlderClones.apply(source, unset, set);
       if (source.job().model().base() != null) {
         warn.accept(
-            "Job %s was stored without its stated keys, so the clone keeps its defaults. For defaults that suit the changes, edit its file and submit that."
+            "Job %s was stored without its stated keys, so the clone keeps its defaults. For defaults that suit the changes, submit them in a job's file."
                 .formatted(source.job().name()));
       }
       return clone;
@@ -60,13 +66,19 @@ public final class JobChanges {
       if (!JobKeys.unset(stated.keys().deepCopy(), key)
           && !JobKeys.unset(JobKeys.of(source.job()), key)) {
         throw UserErrorException.usage(
-            "--unset " + key + ": the job does not state that key; leave it out");
+            "--unset "
+                + key
+                + ": the job does not state that key, and has no default of that name; check its spelling");
       }
     }
     try {
       StatedJob edited = stated.edited(unset, set, "--set", "the cloned job");
       return resolve.apply(StatedJobs.withCheckpoint(edited, job -> imported(job, stated)));
     } catch (UserErrorException asFile) {
+      if (stated.pretrained() != null
+          && set.keySet().stream().anyMatch(OF_CHECKPOINT.asMatchPredicate())) {
+        throw asFile;
+      }
       // Scripts for earlier releases may change a key that only the whole job has.
       Submission clone;
       try {

@@ -6,6 +6,7 @@ import io.tributary.common.algorithm.Custom;
 import io.tributary.common.algorithm.FedAvg;
 import io.tributary.common.algorithm.ServerRules;
 import io.tributary.common.algorithm.UpdateRules;
+import io.tributary.common.algorithm.WeightedMean;
 import io.tributary.common.analysis.SumFormat;
 import io.tributary.common.head.HeadShape;
 import io.tributary.common.head.LastLayer;
@@ -74,7 +75,10 @@ public record HeadObstacles(
     } else if (update.clippingNorm() != null) {
       why = "update.clipping-norm cannot bound the sums of a solve";
     } else if (!aggregation.equals(AggregationRules.UNBOUNDED)) {
-      why = "the job's aggregation is not the weighted mean without bounds";
+      why =
+          aggregation.rule() instanceof WeightedMean
+              ? "a stated aggregation has bounds unless max-share and max-norm-ratio are none, and the sums of a solve cannot be bounded"
+              : needsUpdates("aggregation.rule " + aggregation.name());
     } else if (data.augment() != null && model.tuning().kind() == TuningRules.Kind.HEAD_ONLY) {
       why = "data.augment changes the vectors in every step";
     } else if (server.optimizer().stateVectors() > 0) {
