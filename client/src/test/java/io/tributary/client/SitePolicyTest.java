@@ -23,7 +23,9 @@ import io.tributary.common.store.Sha256;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.common.wire.WireLimits;
+import io.tributary.common.wire.v1.CheckRequest;
 import io.tributary.common.wire.v1.Envelope;
+import io.tributary.common.wire.v1.Obstacle;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -89,6 +91,26 @@ class SitePolicyTest {
       assertThat(trainer.trained()).isEmpty();
       peer.give(FakeCoordinator.train(1, 1), job, model);
       peer.expect(Envelope.MessageCase.UPLOAD_OFFER);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "approval: steward, OBSTACLE_PASSING",
+    "jobs: [other], OBSTACLE_LIMIT",
+    "max-bytes: 1, OBSTACLE_LIMIT",
+    "max-steps-per-task: 1, OBSTACLE_LIMIT",
+    "least-cohort: 9, OBSTACLE_OTHER"
+  })
+  void theAnswerToACheckHasItsObstacle(String policy, Obstacle obstacle) throws Exception {
+    try (SiteUnderTest site = site(policy)) {
+      FakeCoordinator.Peer peer = site.coordinator().awaitSite();
+      peer.send(
+          Envelope.newBuilder()
+              .setCheckRequest(
+                  CheckRequest.newBuilder().setJobJson(ByteString.copyFrom(job.toJson()))));
+      assertThat(peer.expect(Envelope.MessageCase.CHECK_ANSWER).getCheckAnswer().getObstacle())
+          .isEqualTo(obstacle);
     }
   }
 

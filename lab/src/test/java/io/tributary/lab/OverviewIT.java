@@ -96,9 +96,7 @@ class OverviewIT {
 
   private void missASite(Browser browser, Path home) throws Exception {
     String job =
-        Files.readString(EXAMPLE.resolve("job.yaml"))
-                .replace("held-out-share: 0.2", "")
-                .replace("rate: 0.05", "rate: 0.01")
+        Files.readString(EXAMPLE.resolve("job.yaml")).replace("rate: 0.05", "rate: 0.01")
             + "dataset: visits\n";
     AdminClient admin = new AdminClient(home);
     admin.submit(

@@ -51,7 +51,9 @@ public final class ExplainedYaml {
     JobMethod.warnings(stated, job).forEach(line -> yaml.out.append("# warning: " + line + "\n"));
     if (job.keep() == null && job.rounds() > 0 && job.analysis() == null) {
       yaml.out.append(
-          "# The job keeps its last round. A draft keeps its best one, unless other keys change that: see docs/reference/jobs.md\n");
+          job.protectsRecords()
+              ? "# The job keeps its last round, because noise would decide which is best.\n"
+              : "# The job keeps its last round. A draft keeps its best one, unless other keys change that: see docs/reference/jobs.md\n");
     }
     if (job.data().features() != null
         && !stated.isCopy()

@@ -279,6 +279,9 @@ public final class FineTuningDefaults {
    */
   private void fillPrivate() {
     String why = "default under DP-SGD";
+    if (!has("local.epochs")) {
+      fill("local.steps", STEPS, why);
+    }
     if (tunes("lora") || (readsImages && tunes("head-only"))) {
       fill("local.batch-size", writes ? 16 : 64, why);
     }

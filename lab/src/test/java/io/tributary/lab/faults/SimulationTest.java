@@ -112,7 +112,7 @@ class SimulationTest {
     RoundRules rules = RoundRules.builder().cohort(3).evaluationDeadlineMillis(1L).build();
 
     assertThat(serve(Schedule.job(1, 1, rules).withMasks(), List.of()).outcome())
-        .containsIgnoringCase("paused (too few sites finished round 0 in time");
+        .containsIgnoringCase("stranded (too few sites finished round 0 in time");
   }
 
   private static Outcome withSlowSite(RoundRules.Builder rules) {

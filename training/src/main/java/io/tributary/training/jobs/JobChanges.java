@@ -68,7 +68,7 @@ public final class JobChanges {
         throw UserErrorException.usage(
             "--unset "
                 + key
-                + ": the job does not state that key, and has no default of that name; check its spelling");
+                + ": the job does not state that key, and has no default for it; leave it out, or check its spelling");
       }
     }
     try {
