@@ -85,7 +85,7 @@ class AnalysisResultsTest extends ExampleFederation {
   @Tag("slow")
   void treesAreScoredAndPredictDespiteMissingValues() throws IOException {
     String simulation = simulation("trees --label status --covariates =smoker,follow_up");
-    change("j.yaml", "count: 100", "count: 2");
+    change("j.yaml", "# (trees: .)count: 100", "$1count: 2");
     assertThat(run(0, simulation))
         .contains(
             "AUC", "lower 95%", "than the majority", "Feature importance", "--format xgboost");

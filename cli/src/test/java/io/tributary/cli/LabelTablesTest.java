@@ -77,9 +77,9 @@ class LabelTablesTest {
     here.write(
         "job.yaml",
         draft
-                .concat("rounds: 1\n")
+                .replaceFirst("(?m)^(rounds: \\d+\n)?model:", "rounds: 1\nmodel:")
                 .replaceFirst(
-                    "from: [^,]+",
+                    "from: [^,}]+",
                     "from: '" + (kind == Kind.TEXTS ? "tiny" : ImageSites.DINOV2) + "'")
             + "local: {steps: 2, batch-size: 2}\n");
   }

@@ -72,7 +72,7 @@ class MoreDataTest extends ExampleFederation {
     run(
         0,
         "job new --from-statistics first --label disease --config ~coordinator.yaml --out ~job.yaml");
-    change("job.yaml", "rounds: 20", "rounds: 2");
+    change("job.yaml", "(?m)^data:", "rounds: 2\ndata:");
     assertThat(train().scores().auc()).isGreaterThan(0.75);
     change("job.yaml", "(age, kind: number), [^}]*", "$1, mean: 0, deviation: 0.01");
     assertThat(run(0, "client data --config ~north.yaml --job ~job.yaml"))

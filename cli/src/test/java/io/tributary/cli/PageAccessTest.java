@@ -43,6 +43,7 @@ class PageAccessTest extends ExampleFederation {
       GET /v1/jobs: auditor steward viewer
       GET /v1/jobs/NAME/spec: auditor steward viewer
       GET /v1/jobs/NAME/yaml: auditor steward viewer
+      GET /v1/jobs/NAME/stated: auditor steward viewer
       GET /v1/status: auditor viewer
       GET /v1/overview/N: auditor viewer
       GET /v1/comparison/NAME: auditor viewer
@@ -219,6 +220,7 @@ class PageAccessTest extends ExampleFederation {
     assertThat(tabs.get("auditor").ask(200, "GET /v1/sheet?job=theirs").toString())
         .contains("south");
     tabs.get("steward").ask(409, "GET /v1/jobs/theirs/yaml");
+    tabs.get("steward").ask(409, "GET /v1/jobs/theirs/stated");
     tabs.get("steward").ask(200, "GET /v1/jobs/patients/yaml");
     for (String route : List.of("GET /v1/sheet?job=theirs", "GET /v1/jobs")) {
       assertThat(tabs.get("steward").ask(200, route).toString())
