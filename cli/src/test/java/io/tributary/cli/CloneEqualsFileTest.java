@@ -16,6 +16,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -41,8 +42,20 @@ class CloneEqualsFileTest {
 
   @TempDir Path directory;
 
+  private final Map<ObjectNode, Optional<Submission>> known = new HashMap<>();
+
   @Test
   void settingAndUnsettingEveryKeyEqualsEditingTheFile() throws IOException {
+    compare(DRAFTS.subList(0, 1));
+  }
+
+  @Test
+  @Tag("repeats")
+  void soItIsForTheOtherDrafts() throws IOException {
+    compare(DRAFTS.subList(1, DRAFTS.size()));
+  }
+
+  private void compare(List<String> drafts) throws IOException {
     FineTuningDefaultsTest.writeEncoder(new Workspace(directory));
     TinyChatModel.write(directory.resolve("chat"), TinyChatModel.TEMPLATE);
     Set<String> refusedEverywhere = new TreeSet<>();
@@ -52,7 +65,7 @@ class CloneEqualsFileTest {
       ObjectNode groups = (ObjectNode) example.getValue();
       JsonPointer place = JsonPointer.compile("/" + key.replace('.', '/'));
       boolean compared = false;
-      for (String text : Stream.concat(Stream.of(SCRATCH), DRAFTS.stream()).toList()) {
+      for (String text : Stream.concat(Stream.of(SCRATCH), drafts.stream()).toList()) {
         ObjectNode draft = keys(text);
         Map<String, String> one = Map.of(key, groups.at(place).toString());
         ObjectNode oneLine = draft.deepCopy();
@@ -110,6 +123,13 @@ class CloneEqualsFileTest {
   }
 
   private Optional<Submission> read(ObjectNode keys) throws IOException {
+    if (!known.containsKey(keys)) {
+      known.put(keys, readFile(keys));
+    }
+    return known.get(keys);
+  }
+
+  private Optional<Submission> readFile(ObjectNode keys) throws IOException {
     Path file = Files.writeString(directory.resolve("job.yaml"), keys.toString());
     try {
       return Optional.of(resolve(StatedJobs.read(file)));
