@@ -84,7 +84,9 @@ public record Pretrained(
     return model.edit().base(under).head(Kinds.with(model.head(), "pooling", chosen)).build();
   }
 
-  /** Of transformers' head, direct pooling uses only the last layer. */
+  /**
+   * With mean or first-token pooling, the head keeps its output layer and drops its hidden ones.
+   */
   private static Architecture withHead(Architecture all, Pooling pooling, boolean keepsHead) {
     List<Architecture.Tensor> used = new ArrayList<>();
     for (Architecture.Tensor tensor : all.tensors()) {

@@ -60,7 +60,7 @@ public record RoundRecord(
     double overheadSeconds,
     List<SitePace> pace,
     String headSolve) {
-  /** Of a round that ended no solve. */
+  /** The constructor of release f0be87fc, which had no {@code headSolve}. */
   public RoundRecord(
       String job,
       int round,

@@ -159,6 +159,11 @@ class RoundProgramContractTest extends VirtualFederation {
     } else {
       assertCompletesAndReplays();
       assertThat(log().stream().skip(lostIn + 1L)).noneMatch(line -> line.contains("d:"));
+      List<RoundRecord> records = JobViews.records(ledger, row());
+      assertThat(records.get(records.size() - 1).heldOut().sites())
+          .filteredOn(site -> site.state().equals("reported"))
+          .extracting(RoundRecord.SiteLoss::site)
+          .containsExactly("a", "b", "c");
     }
   }
 
