@@ -303,7 +303,7 @@ class SimulationTest {
     all.addAll(EnumSet.allOf(io.tributary.lab.faults.disk.Survival.class));
     all.addAll(EnumSet.allOf(io.tributary.common.store.CrashMoment.class));
     all.remove(
-        io.tributary.common.store.CrashMoment.SPEND_RECORDED); // of private jobs: KilledStateIT
+        io.tributary.common.store.CrashMoment.SPEND_RECORDED); // of private jobs: KilledBudgetIT
     assertThat(seen).containsAll(all);
   }
 }

@@ -12,6 +12,9 @@ import io.tributary.common.store.ScratchDirectory;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.CoordinatorServer;
 import io.tributary.coordinator.job.JobSummary;
+import io.tributary.coordinator.ledger.Ledger;
+import io.tributary.coordinator.ledger.ModelRow;
+import io.tributary.coordinator.ledger.SqliteLedger;
 import io.tributary.lab.TestPrograms;
 import io.tributary.simulation.FederationHome;
 import io.tributary.simulation.LocalFederation;
@@ -235,6 +238,14 @@ final class KillCampaign implements AutoCloseable {
 
   private String plan(String process) throws IOException {
     return Files.readString(PlannedCrash.planIn(directoryOf(process)));
+  }
+
+  /** Kills the coordinator at its planned moment, and returns the models in its ledger. */
+  List<ModelRow> modelsAtKill() throws IOException, InterruptedException {
+    awaitKill(COORDINATOR);
+    try (Ledger ledger = SqliteLedger.readOnly(home.coordinatorHome().resolve("ledger.db"))) {
+      return ledger.models(ledger.jobs().get(0).runId());
+    }
   }
 
   /** Kills a process at the moment and starts it again. */

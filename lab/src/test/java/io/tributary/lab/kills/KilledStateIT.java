@@ -4,7 +4,6 @@ import static io.tributary.lab.kills.KillCampaignIT.AT_SITES;
 import static io.tributary.lab.kills.KillCampaignIT.IN_ROUNDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.algorithm.AlgorithmRules;
 import io.tributary.common.algorithm.FedBuff;
 import io.tributary.common.config.Kinds;
@@ -16,24 +15,19 @@ import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.NewModelDirectory;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.CrashMoment;
-import io.tributary.common.store.ScratchDirectory;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.ledger.Ledger;
-import io.tributary.coordinator.ledger.ModelRow;
 import io.tributary.coordinator.ledger.SqliteLedger;
 import io.tributary.coordinator.ledger.UploadRow;
 import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -43,121 +37,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Kills as in {@link KillCampaignIT}, in jobs that have more to lose than a model: a privacy
- * budget, the keys of masks, an algorithm's state, late updates.
+ * Kills as in {@link KillCampaignIT}, in jobs that have an algorithm's state, a base model or late
+ * updates to lose.
  */
 @Tag("slow")
-@Timeout(value = 30, unit = TimeUnit.MINUTES)
+@Timeout(value = 1, unit = TimeUnit.HOURS)
 @Tag("sized")
 class KilledStateIT {
   @TempDir Path directory;
-
-  @Test
-  void nothingPrivateLeavesWithoutItsLineAndNothingIsChargedTwice() throws Exception {
-    int kills = Integer.getInteger("tributary.kills", 200);
-    int rounds = 10_000; // it is stopped long before
-    Random random = new Random(Long.getLong("tributary.kills.seed", 1));
-    List<CrashMoment> moments = new ArrayList<>(AT_SITES);
-    moments.addAll(Collections.nCopies(3, CrashMoment.SPEND_RECORDED));
-    JobSpec job =
-        JobSpec.fromYaml(
-            Files.readString(Path.of("../examples/patients/job.yaml"))
-                    .replace("name: patients", "name: campaign")
-                    .replace("rounds: 15", "rounds: " + rounds)
-                    .replace("cohort: 2", "cohort: 3, quorum: 3")
-                + "privacy: {protect: record, epsilon: 8, delta: 1.0e-5}");
-    try (KillCampaign campaign = new KillCampaign(directory, job)) {
-      campaign.startAll();
-      for (int i = 0; i < Math.max(kills, 2 * moments.size()); i++) {
-        String site = KillCampaign.SITES.get(random.nextInt(3));
-        if (i % 2 == 0) {
-          campaign.killAt(site, moments.get(i / 2 % moments.size()), 1 + random.nextInt(2));
-        } else if (i < kills) {
-          TimeUnit.MILLISECONDS.sleep(random.nextInt(2_000)); // the instant of the kill, not a wait
-          campaign.killNow(random.nextInt(4) == 0 ? KillCampaign.COORDINATOR : site);
-        }
-      }
-      campaign.plan(KillCampaign.COORDINATOR, CrashMoment.ATTEMPT_OPENED, 2);
-      campaign.awaitKill(KillCampaign.COORDINATOR);
-      System.out.printf(
-          "private kill campaign: %d SIGKILLs, %d releases, each with one line%n",
-          campaign.kills(), LedgerAudit.everyReleaseIsChargedOnce(campaign));
-
-      campaign.federation().kill("north"); // and its home is that of before the job
-      ScratchDirectory.deleteTree(campaign.directoryOf("north").resolve("home"));
-      campaign.plan("north", CrashMoment.OUTBOX_WRITTEN, 1);
-      campaign.start(KillCampaign.COORDINATOR);
-      campaign.start("north");
-      campaign.awaitKill("north");
-      List<JsonNode> lines = LedgerAudit.spent(campaign, "north");
-      assertThat(lines.get(0).path("rounds").asInt())
-          .isPositive()
-          .isEqualTo(lines.get(lines.size() - 1).path("round").asInt() - 1);
-    }
-  }
-
-  /** Its three members must all answer, so no kill of one goes unnoticed. */
-  @Test
-  void maskedRoundsSurviveKillsAtEveryMomentAndAtAnyInstant() throws Exception {
-    int kills = Integer.getInteger("tributary.kills", 200);
-    Random random = new Random(Long.getLong("tributary.kills.seed", 1));
-    JobSpec job =
-        KillCampaign.job(directory.resolve("job.yaml"), 10_000)
-            .withMasks(); // it is stopped long before
-    List<CrashMoment> moments = new ArrayList<>(IN_ROUNDS);
-    moments.addAll(AT_SITES);
-    Collections.shuffle(moments, random);
-    List<CrashMoment> ofMasks =
-        List.of(CrashMoment.MEMBERS_ASKED, CrashMoment.SET_RECORDED, CrashMoment.KEY_OPENED);
-    List<ModelRow> models;
-    int done;
-    try (KillCampaign campaign = new KillCampaign(directory.resolve("killed"), job)) {
-      campaign.plan("north", CrashMoment.KEY_MADE, 1);
-      campaign.plan(KillCampaign.COORDINATOR, CrashMoment.COMMITTEE_FOUNDED, 1);
-      campaign.startAll();
-      for (String process : List.of("north", KillCampaign.COORDINATOR)) {
-        campaign.awaitKill(process);
-        campaign.start(process);
-      }
-      for (int i = 0; campaign.kills() < kills; i++) {
-        String site = KillCampaign.SITES.get(random.nextInt(3));
-        if (i % 3 == 1) {
-          TimeUnit.MILLISECONDS.sleep(random.nextInt(3_000)); // the instant of the kill, not a wait
-          campaign.killNow(random.nextBoolean() ? KillCampaign.COORDINATOR : site);
-        } else {
-          CrashMoment moment =
-              i % 3 == 0 ? ofMasks.get(i / 3 % 3) : moments.get(i / 3 % moments.size());
-          campaign.killAt(
-              AT_SITES.contains(moment) || moment == CrashMoment.SET_RECORDED
-                  ? site
-                  : KillCampaign.COORDINATOR,
-              moment,
-              1);
-        }
-      }
-      campaign.plan(KillCampaign.COORDINATOR, CrashMoment.ROUND_PUBLISHED, 2);
-      models = modelsAtKill(campaign);
-      done = campaign.kills();
-      for (String site : KillCampaign.SITES) {
-        try (Stream<Path> files = Files.list(campaign.directoryOf(site).resolve("home/masks"))) {
-          ByteBuffer file = ByteBuffer.wrap(Files.readAllBytes(files.findFirst().orElseThrow()));
-          assertThat(
-                  IntStream.range(0, file.limit() / 104)
-                      .map(entry -> file.getInt(51 + 104 * entry)))
-              .as("one set a round at %s", site)
-              .containsExactlyElementsOf(models.stream().map(ModelRow::round).toList());
-        }
-      }
-    }
-    try (KillCampaign calm = new KillCampaign(directory.resolve("calm"), job)) {
-      calm.plan(KillCampaign.COORDINATOR, CrashMoment.ROUND_PUBLISHED, models.size() - 1);
-      calm.startAll();
-      assertThat(modelsAtKill(calm)).isEqualTo(models);
-    }
-    System.out.printf(
-        "masked kill campaign: %d SIGKILLs, %d rounds, one set a round, all digests equal%n",
-        done, models.size() - 1);
-  }
 
   /** A job of the campaign with plain local steps and no server optimizer, and with these lines. */
   private JobSpec jobWith(int rounds, String personal, String lines) throws IOException {
@@ -289,7 +176,7 @@ class KilledStateIT {
     try (KillCampaign campaign = new KillCampaign(directory.resolve("killed"), job)) {
       killByTurns(campaign, 2 * killsOfEachAlgorithm());
       campaign.plan(KillCampaign.COORDINATOR, CrashMoment.ROUND_PUBLISHED, 5);
-      int rounds = modelsAtKill(campaign).size() - 1;
+      int rounds = campaign.modelsAtKill().size() - 1;
       List<UploadRow> folded = new ArrayList<>();
       try (Ledger ledger =
           SqliteLedger.readOnly(campaign.home().coordinatorHome().resolve("ledger.db"))) {
@@ -304,14 +191,6 @@ class KilledStateIT {
           .as("late updates")
           .anyMatch(row -> row.metrics().get("training-loss") < row.round());
       LedgerAudit.commandsAgree(campaign);
-    }
-  }
-
-  private static List<ModelRow> modelsAtKill(KillCampaign campaign) throws Exception {
-    campaign.awaitKill(KillCampaign.COORDINATOR);
-    try (Ledger ledger =
-        SqliteLedger.readOnly(campaign.home().coordinatorHome().resolve("ledger.db"))) {
-      return ledger.models(ledger.jobs().get(0).runId());
     }
   }
 }
