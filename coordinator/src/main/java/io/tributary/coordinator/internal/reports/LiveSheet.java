@@ -37,6 +37,11 @@ import java.util.TreeMap;
 public final class LiveSheet {
 
   private static final int LIVE_ROUNDS = 10;
+
+  // One more round hardly shows in a long curve, and plotting is much of the page's cost.
+  private static final int LONG_CURVE = 100;
+  private static final double MAX_UNPLOTTED_SECONDS = 4;
+
   private final JobSpec job;
   private final JobFigures figures;
   private final JobCharts charts;
@@ -49,6 +54,11 @@ public final class LiveSheet {
   private List<Section> drawn;
   private Section rounds;
   private Section settings;
+
+  // The plots on the page, and the newest round in them.
+  private List<Section> curves;
+  private List<Section> calibration;
+  private int plottedRound = -1;
 
   public LiveSheet(Ledger ledger, String name, X509Certificate root) {
     JobRow row = JobFigures.named(ledger, name);
@@ -107,14 +117,33 @@ public final class LiveSheet {
     wait.or(() -> JobWaits.absent(view)).ifPresent(sections::add);
     sections.addAll(conclusion(view));
     JobCharts.columnTable(history).ifPresent(sections::add);
-    List<Section> curves = history.isEmpty() ? List.of() : drawn;
+    if (!plotsMayLag(view)) {
+      curves = history.isEmpty() ? List.of() : drawn;
+      calibration = JobFigures.calibration(kept(view));
+      plottedRound = history.isEmpty() ? -1 : history.get(history.size() - 1).round();
+    }
+
     curves.stream().limit(1).forEach(sections::add);
     sections.add(sites(view, status, all, words)); // the page puts the downloads before it
     sections.addAll(JobFigures.contributors(job, details.contributors()));
     curves.stream().skip(1).forEach(sections::add);
-    sections.addAll(JobFigures.calibration(kept(view)));
+    sections.addAll(calibration);
     sections.addAll(List.of(rounds, settings, log.advance(view.round()), yaml));
     return new Sheet(sections);
+  }
+
+  private boolean plotsMayLag(JobView view) {
+    if (plottedRound < LONG_CURVE || JobViews.state(view) != ShownState.RUNNING) {
+      return false;
+    }
+    double unplotted = 0;
+    for (int i = history.size() - 1; i >= 0; i--) {
+      if (history.get(i).round() <= plottedRound) {
+        return unplotted < MAX_UNPLOTTED_SECONDS;
+      }
+      unplotted += history.get(i).seconds();
+    }
+    return false;
   }
 
   /** Leaves the job's reason out if the next section gives it. */

@@ -15,12 +15,14 @@ import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.NewestMap;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -38,6 +40,9 @@ final class JobStatuses {
   private final Map<String, JobStatus> lastStatuses = new NewestMap<>(MAX_KEPT);
   private final Map<String, JobSummary> summaries = new NewestMap<>(MAX_KEPT);
 
+  /** By run, of queued jobs. A live page lists them every second, and reading a job is slow. */
+  private final Map<String, List<SiteName>> queuedSites = new HashMap<>();
+
   JobStatuses(JobViews views, ActiveJobs active, ConnectedSites sites) {
     this.views = views;
     this.active = active;
@@ -45,23 +50,41 @@ final class JobStatuses {
   }
 
   List<JobView> list() {
-    return views.all().stream().map(this::withAbsent).toList();
+    List<JobView> all = views.all();
+    queuedSites
+        .keySet()
+        .retainAll(
+            all.stream()
+                .filter(JobStatuses::isQueued)
+                .map(JobView::runId)
+                .collect(Collectors.toSet()));
+    return all.stream().map(this::withAbsent).toList();
+  }
+
+  private static boolean isQueued(JobView view) {
+    return JobViews.state(view) == ShownState.QUEUED;
   }
 
   /** Returns the answer to a command. It names absent sites only if the job waits for them. */
   JobView answer(JobRow row) {
     JobView stored = views.of(row);
     JobView live = withAbsent(stored);
-    return withStrangers(JobViews.state(live) == ShownState.WAITING ? live : stored, row.spec());
+    return withStrangers(
+        JobViews.state(live) == ShownState.WAITING ? live : stored, namedIn(row.spec()));
+  }
+
+  private static List<SiteName> namedIn(JobSpec job) {
+    return Stream.concat(
+            job.namedSites().stream().map(SiteName::new),
+            job.masksUpdates() ? JobMasks.named(job).stream() : Stream.empty())
+        .toList();
   }
 
   /** A mistyped name must not wait for the job's turn, or pass because the quorum holds. */
-  private JobView withStrangers(JobView view, JobSpec job) {
+  private JobView withStrangers(JobView view, List<SiteName> named) {
     Map<String, String> missing =
         new TreeMap<>(Objects.requireNonNullElse(view.missingSites(), Map.of()));
-    Stream.concat(
-            job.namedSites().stream().map(SiteName::new),
-            job.masksUpdates() ? JobMasks.named(job).stream() : Stream.empty())
+    named.stream()
         .filter(active.membership()::isStranger)
         .forEach(site -> missing.put(site.value(), Membership.STRANGER));
     return missing.isEmpty() ? view : Kinds.with(view, "missing-sites", missing);
@@ -103,8 +126,11 @@ final class JobStatuses {
     Job job =
         active.find(view.runId()).filter(found -> !found.runner().done().isDone()).orElse(null);
     if (job == null) {
-      return JobViews.state(view) == ShownState.QUEUED
-          ? withStrangers(view, views.named(view.job()).spec())
+      return isQueued(view)
+          ? withStrangers(
+              view,
+              queuedSites.computeIfAbsent(
+                  view.runId(), any -> namedIn(views.named(view.job()).spec())))
           : view;
     }
     Map<String, String> missing = job.siteWait().missing();

@@ -3,6 +3,7 @@ package io.tributary.coordinator.internal.reports;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.page.LargeChart;
 import io.tributary.common.page.Sheet;
@@ -18,6 +19,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -95,6 +97,30 @@ class LiveSheetTest {
                   .map(line -> line.points().stream().map(Sheet.Point::round).toList()))
           .containsExactlyElementsOf(Collections.nCopies(rounds.isEmpty() ? 0 : 5, rounds));
     }
+  }
+
+  @Test
+  void aLongCurveLagsByLessThanFourSecondsAndOnlyWhileTheJobRuns() {
+    LiveSheet sheet = sheet();
+    BiFunction<String, Integer, Integer> plotted =
+        (state, newest) ->
+            live(
+                    sheet,
+                    state,
+                    null,
+                    IntStream.rangeClosed(1, newest)
+                        .mapToObj(round -> Kinds.with(round(round, 1), "seconds", 1.0))
+                        .toList())
+                .stream()
+                .flatMap(LiveSheetTest::lines)
+                .findFirst()
+                .orElseThrow()
+                .points()
+                .size();
+
+    assertThat(IntStream.rangeClosed(99, 105).map(round -> plotted.apply("running", round)))
+        .containsExactly(99, 100, 100, 100, 100, 104, 104);
+    assertThat(plotted.apply("paused", 105)).isEqualTo(105);
   }
 
   @Test
