@@ -1,16 +1,14 @@
 package io.tributary.lab;
 
+import static io.tributary.lab.FourHospitals.SITES;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.tributary.common.config.Kinds;
-import io.tributary.common.job.JobSpec;
 import io.tributary.common.page.LargeChart;
 import io.tributary.common.page.Metrics;
 import io.tributary.common.page.PageServer;
 import io.tributary.common.page.Sheet;
-import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.JobSheet;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.simulation.FederationHome;
@@ -21,22 +19,12 @@ import io.tributary.simulation.ManagedProcess;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -51,41 +39,12 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @Timeout(900)
 class PageIT {
-  private static final List<String> SITES = List.of("east", "north", "south", "west");
+
   @TempDir Path directory;
   private FederationHome home;
 
-  /** Four sites that share the invented patients; a round takes about a second. */
   private LocalFederation federation(Path place, int rounds, int steps) throws IOException {
-    Path example = Path.of("../examples/patients");
-    JobSpec job =
-        JobSpec.fromYaml(
-            Files.readString(example.resolve("job.yaml"))
-                .replace("rounds: 15", "rounds: " + rounds)
-                .replace("cohort: 2", "cohort: 4, quorum: 3, rejoin-grace-millis: 1000")
-                .replaceFirst(
-                    "local.*",
-                    "local: {optimizer: sgd, learning-rate: 0.00004, batch-size: 64, steps:"
-                        + " "
-                        + steps
-                        + "}"));
-    List<String> rows = Files.readAllLines(example.resolve("north.csv"));
-    Map<String, FederationHome.SiteFiles> files = new TreeMap<>();
-    for (int i = 0; i < 4; i++) {
-      files.put(
-          SITES.get(i),
-          new FederationHome.SiteFiles(
-              "a.csv",
-              (rows.get(0) + "\n" + String.join("\n", rows.subList(1 + 75 * i, 76 + 75 * i)))
-                  .getBytes(StandardCharsets.UTF_8),
-              Map.of("format", "csv"),
-              null));
-    }
-    home = FederationHome.createWith(place, job, files, LoopbackPort.free(), Clock.systemUTC());
-    Files.writeString(
-        home.coordinatorConfig(),
-        Files.readString(home.coordinatorConfig())
-            .replace("port: 0", "port: " + LoopbackPort.free()));
+    home = FourHospitals.create(place, rounds, steps);
     return new LocalFederation(home, Launcher.of(Path.of(System.getProperty("tributary.dist"))));
   }
 
@@ -317,114 +276,6 @@ class PageIT {
       assertThat(bytes).isLessThanOrEqualTo(250_000);
       assertThat(behind.get(19).asInt()).isLessThanOrEqualTo(1_000);
     }
-  }
-
-  @Test
-  @Tag("measures")
-  @Timeout(1_200)
-  void fiveViewersCostTheCoordinatorLittle() throws Exception {
-    requireCheapViewers(8_000, 0); // one or two rounds a second
-  }
-
-  @Test
-  @Tag("measures")
-  @Timeout(1_200)
-  void fiveViewersOfLongerRoundsCostLittleToo() throws Exception {
-    requireCheapViewers(80_000, 0);
-  }
-
-  @Test
-  @Tag("measures")
-  @Timeout(1_200)
-  void fiveViewersOfAHomeWithManyJobsCostLittleToo() throws Exception {
-    requireCheapViewers(8_000, 200);
-  }
-
-  /** Of these jobs, a tenth stay in the queue. */
-  private static void submitMore(LocalFederation federation, int jobs) {
-    AdminClient admin = federation.admin();
-    JobSpec first = admin.spec("patients");
-    for (int i = 0; i < jobs; i++) {
-      admin.submit(Kinds.with(first, "name", "other-" + i));
-      if (i % 10 != 0) {
-        admin.stop("other-" + i);
-      }
-    }
-  }
-
-  /**
-   * Two equal federations side by side, of which one is watched. A process also grows and compiles
-   * without viewers, and the machine's speed changes.
-   */
-  private void requireCheapViewers(int steps, int otherJobs) throws Exception {
-    ExecutorService viewers = Executors.newCachedThreadPool();
-    try (LocalFederation alone = federation(directory.resolve("alone"), 10_000, steps)) {
-      start(alone);
-      try (LocalFederation watched = federation(directory.resolve("watched"), 10_000, steps)) {
-        start(watched);
-        List<ManagedProcess> both =
-            Stream.of(alone, watched)
-                .map(each -> each.process(LocalFederation.COORDINATOR))
-                .toList();
-        assertThat(both.get(1).await(Duration.ofSeconds(30))).as("it starts").isFalse();
-        submitMore(alone, otherJobs);
-        submitMore(watched, otherJobs);
-        HttpClient http = HttpClient.newHttpClient();
-        HttpRequest events =
-            HttpRequest.newBuilder(
-                    URI.create(PageServer.address(home.coordinatorHome()) + "v1/events"))
-                .header(
-                    "Authorization",
-                    "Bearer " + Files.readString(home.coordinatorHome().resolve("view-token")))
-                .build();
-        Callable<Void> viewer =
-            () -> {
-              while (true) {
-                assertThat(http.send(events, HttpResponse.BodyHandlers.ofString()).body())
-                    .contains("running");
-              }
-            };
-        List<Future<Void>> viewing =
-            Stream.generate(() -> viewers.submit(viewer)).limit(5).toList();
-        assertThat(both.get(1).await(Duration.ofMinutes(6))).as("its code is compiled").isFalse();
-        List<Duration> used = both.stream().map(PageIT::computed).toList();
-        // Both are asked alike, and for little: the question costs something too.
-        Supplier<List<Integer>> rounds =
-            () ->
-                Stream.of(alone, watched).map(each -> each.admin().jobs().get(0).round()).toList();
-        List<Integer> firstRounds = rounds.get();
-        // The mean: one compilation moves a process's memory by several MB for some seconds.
-        int seconds = 180;
-        double[] megabytes = new double[2];
-        long began = System.nanoTime();
-        for (int second = 0; second < seconds; second++) {
-          assertThat(both.get(1).await(Duration.ofSeconds(1))).isFalse();
-          for (int i = 0; i < 2; i++) {
-            String pages = Files.readString(Path.of("/proc/" + both.get(i).pid(), "statm"));
-            megabytes[i] += Long.parseLong(pages.split(" ", -1)[1]) * 4096 / 1e6 / seconds;
-          }
-        }
-        double[] share = new double[2];
-        for (int i = 0; i < 2; i++) {
-          share[i] =
-              100.0
-                  * computed(both.get(i)).minus(used.get(i)).toNanos()
-                  / (System.nanoTime() - began);
-        }
-        System.out.printf(
-            "five viewers: %.2f %% of a core beside %.2f %% without; %.1f MB beside %.1f; rounds %s to %s%n",
-            share[1], share[0], megabytes[1], megabytes[0], firstRounds, rounds.get());
-        assertThat(viewing).noneMatch(Future::isDone);
-        assertThat(share[1] - share[0]).isLessThanOrEqualTo(1);
-        assertThat(megabytes[1] - megabytes[0]).isLessThanOrEqualTo(10);
-      }
-    } finally {
-      viewers.shutdownNow();
-    }
-  }
-
-  private static Duration computed(ManagedProcess process) {
-    return ProcessHandle.of(process.pid()).orElseThrow().info().totalCpuDuration().orElseThrow();
   }
 
   private String run(Object... command) throws Exception {
