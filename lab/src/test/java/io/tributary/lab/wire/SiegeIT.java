@@ -18,6 +18,7 @@ import io.netty.handler.ssl.OpenSslContextOption;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import io.netty.util.ResourceLeakDetector;
 import io.tributary.certs.CertificateAuthority;
 import io.tributary.certs.HostNames;
 import io.tributary.certs.SigningRequest;
@@ -101,9 +102,12 @@ class SiegeIT {
   private int connections;
   private int attacks;
   private int returns;
+  private final ResourceLeakDetector.Level leakDetection = ResourceLeakDetector.getLevel();
 
   @BeforeEach
   void prepare(org.junit.jupiter.api.TestInfo test) throws IOException {
+    // Only the test's own peers run here. Tracing their buffers takes time from the coordinator.
+    ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
     Path example = Path.of("../examples/patients");
     JobSpec job =
         JobSpec.fromYaml(
@@ -135,6 +139,7 @@ class SiegeIT {
 
   @AfterEach
   void end() {
+    ResourceLeakDetector.setLevel(leakDetection);
     federation.close();
     loop.shutdownGracefully(0, 5, TimeUnit.SECONDS).syncUninterruptibly();
   }
@@ -365,6 +370,7 @@ class SiegeIT {
   private static SslContext context(TlsMaterial material) throws SSLException {
     SslContextBuilder builder =
         SslContextBuilder.forClient()
+            .keyStoreType("JKS") // the default stretches a password for each context
             .endpointIdentificationAlgorithm(null)
             .trustManager(InsecureTrustManagerFactory.INSTANCE)
             .option(OpenSslContextOption.GROUPS, new String[] {TlsContexts.POST_QUANTUM_GROUP})
