@@ -46,6 +46,7 @@ import traceback
 import urllib.parse
 import warnings
 from pathlib import Path
+from typing import Any, Callable, Iterator, Optional
 
 __all__ = ["simulate", "serve", "save", "Federation", "Run", "Task", "Error", "TrainerError", "ServerError", "Refused"]
 
@@ -159,17 +160,106 @@ def _seed_task(order, public):
     """A real site sends a secret. It fills each generator's whole state: a seed of 32 bits could be guessed."""
     if "secret" not in order:
         return _seed(public)
-    np, stream = _numpy(), hashlib.shake_256(order["secret"].encode())
-    words = np.frombuffer(stream.digest(4 * 4 * 624), "<u4").reshape(4, 624)
-    random.seed(words[0].tobytes())
-    np.random.seed(words[1])
-    if torch := sys.modules.get("torch"):
+    with _seedings.mixed_with(None):
+        for generator in ("random", "numpy.random", "torch"):
+            _seed_secretly(generator, order["secret"])
+    if _seedings.secret:
+        _seedings.secret = order["secret"]  # it may now depend on the site's state
+
+
+def _seed_secretly(generator: str, secret: str) -> None:
+    np, torch = _numpy(), sys.modules.get("torch")
+    words = np.frombuffer(hashlib.shake_256(secret.encode()).digest(4 * 4 * 624), "<u4").reshape(4, 624)
+    if generator == "random":
+        random.seed(words[0].tobytes())
+    elif generator == "numpy.random":
+        np.random.seed(words[1])
+    elif torch and generator == "torch.cuda":
+        torch.cuda.manual_seed_all(int(words[2].view("<u8")[0]))
+    elif torch:
         torch.manual_seed(int(words[2].view("<u8")[0]))  # a GPU uses all 64 bits, the CPU only 32
         twister = (state := torch.get_rng_state()).numpy()[24 : 24 + 8 * 624].view("u8")
         if len(twister) != 624 or twister[0] != words[2][0]:
             raise Refused(f"PyTorch {torch.__version__} cannot be seeded secretly: upgrade Tributary's package")
         twister[:] = words[3]
         torch.set_rng_state(state)
+
+
+class _Seedings:
+    """Mixes a real site's secret into the seeds that a trainer sets, as transformers' Trainer does with 42."""
+
+    FUNCTIONS = {
+        "random": ("seed",),
+        "numpy.random": ("seed",),
+        "torch": ("manual_seed",),
+        "torch.random": ("manual_seed",),
+        "torch.cuda": ("manual_seed", "manual_seed_all"),
+    }
+    NOTICE = (
+        "the trainer or one of its libraries sets a seed. This site mixes a secret into it, or its noise would be"
+        " public. A split of the data that must stay the same in every call needs a generator of its own, such as"
+        " np.random.default_rng(42)"
+    )
+
+    def __init__(self) -> None:
+        self.secret: Optional[str] = None
+        self.watched: set[str] = set()
+        self.told, self.process, self.lock = False, os.getpid(), threading.RLock()
+
+    @contextlib.contextmanager
+    def mixed_with(self, secret: Optional[str]) -> Iterator[None]:
+        before, self.secret = self.secret, secret
+        try:
+            yield
+        finally:
+            self.secret = before
+
+    def call(self, task: Callable[[dict], Any], order: dict) -> Any:
+        if "secret" not in order:
+            return task(order)
+        self._watch()
+        with self.mixed_with(order["secret"]):
+            answer = task(order)
+        # PyTorch had no secret if the task itself imported it.
+        return self.call(task, order) if sys.modules.get("torch") and "torch" not in self.watched else answer
+
+    def _watch(self) -> None:
+        """Replaces the seeding functions in all modules, also where one was imported under another name."""
+        importlib.import_module("numpy.random")
+        stand_ins = {}
+        for generator in self.FUNCTIONS.keys() - self.watched:
+            if module := sys.modules.get(generator):
+                self.watched.add(generator)
+                for function in (getattr(module, name) for name in self.FUNCTIONS[generator]):
+                    stand_ins[id(function)] = self._stand_in(generator, function)
+        for module in list(sys.modules.values()) if stand_ins else ():
+            if issubclass(type(module), type(sys)):
+                names = object.__getattribute__(module, "__dict__")  # vars() would load a lazy module
+                names.update({key: stand_ins[id(old)] for key, old in list(names.items()) if id(old) in stand_ins})
+
+    def _stand_in(self, generator: str, function: Callable[..., Any]) -> Callable[..., Any]:
+        @functools.wraps(function)
+        def seed(*arguments: Any, **keywords: Any) -> Any:
+            with self.lock:
+                secret = self.secret
+                with self.mixed_with(None):
+                    result = function(*arguments, **keywords)
+                    stated = next(iter((*arguments, *keywords.values())), None)
+                    if secret and stated is not None:
+                        # Within a call, equal seeds still give equal numbers: code shuffles x and y alike by that.
+                        _seed_secretly(generator, f"{secret} {stated}")
+                        self._tell()
+            return result
+
+        return seed
+
+    def _tell(self) -> None:
+        if not self.told and os.getpid() == self.process:  # each worker of a DataLoader seeds itself
+            self.told = True
+            print(self.NOTICE, file=sys.stderr, flush=True)
+
+
+_seedings = _Seedings()
 
 
 def _with_state(order, state):
@@ -518,7 +608,8 @@ class _Pipes:
                     self.files = body
                     self.say("hello", {"version": 1, "software": software[:100]})
                 elif word != "cancel":
-                    self.say(*{"plan": self.plan, "train": self.train, "evaluate": self.evaluate}[word](body))
+                    task = {"plan": self.plan, "train": self.train, "evaluate": self.evaluate}[word]
+                    self.say(*_seedings.call(task, body))
             except Refused as refusal:
                 self.say("refused", {"reason": str(refusal).strip()[:150] or "no reason given"})
             except _Cancelled:

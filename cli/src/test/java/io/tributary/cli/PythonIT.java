@@ -88,6 +88,11 @@ class PythonIT {
   }
 
   @Test
+  void aSeedThatALibrarySetsStaysSecretAtARealSite() throws Exception {
+    pythonOf("TRIBUTARY_TEST_TRANSFORMERS", "torch").unittest("test_seeds");
+  }
+
+  @Test
   @Tag("release")
   void aPapersExperimentGoesFromItsDataToItsPlotAndToMlflow() throws Exception {
     pythonOf("TRIBUTARY_TEST_TRANSFORMERS", "peft and mlflow").unittest("test_paper");
