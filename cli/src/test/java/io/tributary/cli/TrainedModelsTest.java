@@ -132,6 +132,7 @@ class TrainedModelsTest extends ExampleFederation {
     run(
         0,
         "model export --model ~coordinator-home/runs/first/models --format safetensors --out ~whole");
+    Files.delete(directory.resolve("whole/" + HistoryFile.NAME)); // as save_pretrained does
     tune("second", "whole");
     complete("second", "job submit --job ~job.yaml");
     run(0, "job fetch second --out ~model" + FED);

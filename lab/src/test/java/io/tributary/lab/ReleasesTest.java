@@ -10,6 +10,7 @@ import io.tributary.cli.Main;
 import io.tributary.client.AgentOptions;
 import io.tributary.client.ClientAgent;
 import io.tributary.client.SiteConfig;
+import io.tributary.common.history.EmbeddedHistory;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.TaskJobs;
@@ -216,17 +217,19 @@ class ReleasesTest {
 
   /**
    * An export counts the bytes of all its files. Releases before f0be87fc wrote no card and no
-   * history.
+   * history, and f0be87fc had no copy of that in the configuration.
    */
   private JsonNode withoutNewFiles(Release release, JsonNode answer) throws IOException {
-    if (!release.isBefore("f0be87fc")
-        || !answer.has("bytes")
-        || !answer.path("format").asText().equals("safetensors")) {
+    if (!answer.has("bytes") || !answer.path("format").asText().equals("safetensors")) {
       return answer;
     }
     Path export = directory.resolve(answer.get("out").asText());
-    long added =
-        Files.size(export.resolve("README.md")) + Files.size(export.resolve(HistoryFile.NAME));
+    byte[] config = Files.readAllBytes(export.resolve("config.json"));
+    long added = (long) config.length - EmbeddedHistory.removedFrom(config).length;
+    if (release.isBefore("f0be87fc")) {
+      added +=
+          Files.size(export.resolve("README.md")) + Files.size(export.resolve(HistoryFile.NAME));
+    }
     return ((ObjectNode) answer).put("bytes", answer.get("bytes").asLong() - added);
   }
 

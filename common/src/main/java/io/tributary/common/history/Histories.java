@@ -85,6 +85,8 @@ public final class Histories {
   /** Returns the history of a Hugging Face directory or an adapter, if we have exported it. */
   public static Optional<ModelHistory> ofExport(Path directory) {
     return HistoryFile.read(directory.resolve(HistoryFile.NAME))
+        .or(() -> EmbeddedHistory.read(directory.resolve("base_config.json")))
+        .or(() -> EmbeddedHistory.read(directory.resolve("config.json")))
         .map(
             file ->
                 digestOfExport(directory).equals(file.weights())

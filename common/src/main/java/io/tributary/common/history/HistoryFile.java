@@ -27,7 +27,7 @@ public record HistoryFile(@Nullable String weights, ModelHistory history) {
   public static final String NAME = "tributary_history.json";
 
   private static final int FORMAT = 1;
-  private static final int MAX_BYTES = 16 << 20;
+  static final int MAX_BYTES = 16 << 20;
 
   public Map<String, Object> fields() {
     Map<String, Object> fields = new LinkedHashMap<>(Map.of("format", FORMAT));
@@ -88,7 +88,7 @@ public record HistoryFile(@Nullable String weights, ModelHistory history) {
     }
   }
 
-  private static UserErrorException damaged(String source, IOException cause) {
+  static UserErrorException damaged(String source, IOException cause) {
     return UserErrorException.usage(
         "%s is no readable history of a model (%s): put a sound copy there, or remove it to do without that history"
             .formatted(source, OneLine.of(cause.getCause() == null ? cause : cause.getCause())),

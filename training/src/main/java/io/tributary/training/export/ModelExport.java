@@ -3,6 +3,7 @@ package io.tributary.training.export;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.history.EmbeddedHistory;
 import io.tributary.common.history.Histories;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.history.ModelHistory;
@@ -202,9 +203,8 @@ public final class ModelExport {
 
   private void addCard(Provenance of, Path directory, Path out) throws IOException {
     boolean adapter = Files.exists(directory.resolve("adapter_config.json"));
-    JsonNode settings =
-        Json.MAPPER.readTree(
-            directory.resolve(adapter ? "base_config.json" : "config.json").toFile());
+    Path configFile = directory.resolve(adapter ? "base_config.json" : "config.json");
+    JsonNode settings = Json.MAPPER.readTree(configFile.toFile());
     ModelCard card =
         new ModelCard(
             of.name(),
@@ -215,7 +215,9 @@ public final class ModelExport {
     DurableFiles.write(
         directory.resolve(ModelCard.FILE),
         card.text(settings.at("/architectures/0").asText()).getBytes(StandardCharsets.UTF_8));
-    new HistoryFile(Histories.digestOfExport(directory), of.history()).writeInto(directory);
+    HistoryFile history = new HistoryFile(Histories.digestOfExport(directory), of.history());
+    history.writeInto(directory);
+    EmbeddedHistory.write(history, configFile);
   }
 
   /** An export that is known to be possible. */

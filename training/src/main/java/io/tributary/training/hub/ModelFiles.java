@@ -3,6 +3,7 @@ package io.tributary.training.hub;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.history.HistoryFile;
 import io.tributary.common.store.Json;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import io.tributary.training.pretrained.internal.formats.Modality;
@@ -45,7 +46,8 @@ final class ModelFiles {
           "sentence_bert_config.json",
           "config_sentence_transformers.json",
           "1_Pooling/config.json",
-          DENSE + CONFIG);
+          DENSE + CONFIG,
+          HistoryFile.NAME);
 
   private static final int MOST_INDEX_BYTES = 8 << 20;
   private static final int MOST_SHARDS = 1_000;
@@ -56,7 +58,7 @@ final class ModelFiles {
   static List<String> optional(Path snapshot) {
     try {
       return Modality.of(HuggingFaceConfig.read(snapshot.resolve(CONFIG))) == Modality.IMAGES
-          ? List.of(PROCESSOR)
+          ? List.of(PROCESSOR, HistoryFile.NAME)
           : OPTIONAL;
     } catch (UserErrorException adapterOrRefusedLater) {
       return OPTIONAL;

@@ -1,6 +1,5 @@
 package io.tributary.training.hub;
 
-import io.tributary.common.history.HistoryFile;
 import io.tributary.common.model.BaseModel;
 import io.tributary.training.natives.PlatformSupport;
 import io.tributary.training.pretrained.internal.formats.WeightFormat;
@@ -87,7 +86,6 @@ final class SnapshotFetch {
     if (!online || hasPreferredWeights(commit)) {
       return;
     }
-    obtain(commit, HistoryFile.NAME); // before the weights, which make the snapshot usable
     if (weights(commit, WeightFormat.SAFETENSORS)) {
       return;
     }

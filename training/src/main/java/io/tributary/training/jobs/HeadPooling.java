@@ -3,6 +3,7 @@ package io.tributary.training.jobs;
 import io.tributary.common.base.Pretrained;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.history.Histories;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.HeadRules.Pooling;
@@ -95,12 +96,17 @@ final class HeadPooling {
       if (AdapterMerge.made(base)) {
         AdapterMerge.markAsMade(scratch.path());
       }
-      return TorchImport.of(
-          scratch.path(),
-          base.name(),
-          base.revision(),
-          imported.classes(),
-          imported.model().head().kind());
+      BaseImport plain =
+          TorchImport.of(
+              scratch.path(),
+              base.name(),
+              base.revision(),
+              imported.classes(),
+              imported.model().head().kind());
+      // A history is filed under its base's digest, which has just changed.
+      Histories.ofBase(base)
+          .ifPresent(known -> Histories.keepForBase(plain.model().base(), known.history()));
+      return plain;
     } catch (IOException e) {
       throw UserErrorException.failed(
           "%s cannot be made a base model (%s): make room in the temporary directory"

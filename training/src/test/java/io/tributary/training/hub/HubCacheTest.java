@@ -49,6 +49,15 @@ class HubCacheTest extends HubFixture {
   }
 
   @Test
+  void aHistoryIsFetchedForWeightsThatPythonHasCached() throws IOException {
+    server.put("tributary_history.json", "{}");
+    Path history = fetch().directory().resolve("tributary_history.json");
+    Files.delete(history);
+    assertWhole(hub().fetch(MockHub.NAME, server.commit, QUIET));
+    assertThat(history).hasContent("{}");
+  }
+
+  @Test
   void aMovedBranchReusesUnchangedBlobs() {
     fetch();
     server.reset();

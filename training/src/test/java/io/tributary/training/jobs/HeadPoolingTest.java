@@ -5,6 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.history.EmbeddedHistory;
+import io.tributary.common.history.Histories;
+import io.tributary.common.history.HistoryFile;
+import io.tributary.common.history.ModelHistory;
+import io.tributary.common.history.Origin;
+import io.tributary.common.history.TrainingJob;
 import io.tributary.common.model.HeadRules.Pooling;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.StartingWeights;
@@ -181,5 +187,28 @@ class HeadPoolingTest {
     assertThatThrownBy(
             () -> StartingWeights.requireSameMeaning(model(from, CLASSES), model("m", CLASSES)))
         .hasMessageContaining("model.head.pooling is family but mean");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"SAFETENSORS, config.json", "PEFT, base_config.json"})
+  void aHistoryInTheConfigurationAloneReachesTheBaseAndKeepsItsDigest(
+      ModelExport.Format format, String config) throws IOException {
+    float[] unusedLogits = export(format, WeightType.F32);
+    Path out = directory.resolve("out");
+    String digest = model("out", CLASSES).base().digest();
+    String run = directory.getFileName().toString(); // the cache outlives this test
+    ModelHistory history =
+        ModelHistory.of(Origin.SUPPLIED)
+            .then(
+                new TrainingJob(
+                    "pilot", run, false, 1, null, TrainingJob.Noise.NONE, null, false, null));
+    EmbeddedHistory.write(
+        new HistoryFile(Histories.digestOfExport(out), history), out.resolve(config));
+    Files.delete(out.resolve(HistoryFile.NAME));
+
+    var base = model("out", CLASSES).base();
+
+    assertThat(base.digest()).isEqualTo(digest);
+    assertThat(Histories.ofBase(base).orElseThrow().history().jobs()).isEqualTo(history.jobs());
   }
 }

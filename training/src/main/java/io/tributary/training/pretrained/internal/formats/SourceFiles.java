@@ -2,6 +2,7 @@ package io.tributary.training.pretrained.internal.formats;
 
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.history.EmbeddedHistory;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TextModelConfig;
@@ -100,7 +101,7 @@ public final class SourceFiles {
   private final Set<String> converted = new TreeSet<>();
 
   private byte[] madeTokenizer; // where the source has only a vocabulary
-  private byte[] completedConfig; // where the source's has no model_type
+  private byte[] changedConfig; // where the source's lacks its model_type, or has a history
 
   private SourceFiles(Path place) {
     this.place = place;
@@ -124,9 +125,12 @@ public final class SourceFiles {
   public static SourceFiles ofAnySize(Path directory) {
     SourceFiles files = new SourceFiles(directory);
     files.add(CONFIG);
+    if (files.json(CONFIG).has(EmbeddedHistory.KEY)) {
+      files.changedConfig = EmbeddedHistory.removedFrom(files.read(CONFIG));
+    }
     HuggingFaceConfig config = files.json(CONFIG);
     if (config.isCompleted()) {
-      files.completedConfig = config.keys().toString().getBytes(StandardCharsets.UTF_8);
+      files.changedConfig = config.keys().toString().getBytes(StandardCharsets.UTF_8);
     }
     if (Modality.of(config) == Modality.IMAGES) {
       requireProcessor(directory);
@@ -281,7 +285,7 @@ public final class SourceFiles {
   }
 
   private boolean isPackedFromMemory(String name) {
-    return name.equals(TOKENIZER) || (name.equals(CONFIG) && completedConfig != null);
+    return name.equals(TOKENIZER) || (name.equals(CONFIG) && changedConfig != null);
   }
 
   private long write(String name, OutputStream to) throws IOException {
@@ -320,8 +324,8 @@ public final class SourceFiles {
     if (!readsImages()) {
       all.computeIfAbsent(TOKENIZER, made -> new Slice(place, 0, read(made).length));
     }
-    if (completedConfig != null) {
-      all.put(CONFIG, new Slice(path(CONFIG), 0, completedConfig.length));
+    if (changedConfig != null) {
+      all.put(CONFIG, new Slice(path(CONFIG), 0, changedConfig.length));
     }
     for (String name : converted) {
       Path file = slices.get(name).file();
@@ -411,8 +415,8 @@ public final class SourceFiles {
         madeTokenizer = VocabularyTokenizer.of(this);
       }
       return madeTokenizer;
-    } else if (name.equals(CONFIG) && completedConfig != null) {
-      return completedConfig;
+    } else if (name.equals(CONFIG) && changedConfig != null) {
+      return changedConfig;
     } else if (slice == null || slice.bytes() > TokenizerFile.MAX_BYTES) {
       throw Malformed.file(
           path(name), "is missing, or has more than " + TokenizerFile.MAX_BYTES + " bytes");
