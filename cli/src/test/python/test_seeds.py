@@ -6,9 +6,18 @@ import random
 import sys
 import unittest
 from random import seed as early_seed
+from unittest import mock
 
 import numpy as np
 from tributary import _core
+
+
+def served(task, order):
+    """What the task returns when a site orders it as a training."""
+    pipes = mock.Mock(train=lambda body: ("trained", task(body)))
+    pipes.hear.side_effect = [("train", order), ("bye", {})]
+    _core._Pipes.serve(pipes, "test")
+    return pipes.say.call_args.args[1]
 
 
 def seeded_noise(order):
@@ -24,8 +33,8 @@ class Seeds(unittest.TestCase):
     def test_a_stated_seed_gives_secret_noise_and_is_logged_once(self):
         self.assertNotIn("torch", sys.modules, "the first call must be the one that imports it")
         with contextlib.redirect_stderr(io.StringIO()) as log:
-            first, same, other = (_core._seedings.call(seeded_noise, {"secret": each * 64}) for each in "aab")
-        public = _core._seedings.call(seeded_noise, {})
+            first, same, other = (served(seeded_noise, {"secret": each * 64}) for each in "aab")
+        public = served(seeded_noise, {})
 
         self.assertEqual(first, same)
         self.assertEqual(len(first | other | public), 9)
@@ -37,7 +46,7 @@ class Seeds(unittest.TestCase):
             _core._seed_task(order, None)
             return [np.random.seed(seed) or tuple(np.random.permutation(30)) for seed in (1, 1, 2, None, None)]
 
-        drawn = _core._seedings.call(shuffles, {"secret": "a" * 64})
+        drawn = served(shuffles, {"secret": "a" * 64})
 
         self.assertEqual(drawn[0], drawn[1])
         self.assertEqual(len({*drawn, tuple(np.random.RandomState(1).permutation(30))}), 5)
