@@ -30,7 +30,7 @@ public final class EmbeddedHistory {
 
   private EmbeddedHistory() {}
 
-  /** Adds a history that has jobs. Names and scores are left out, since the key travels unseen. */
+  /** Adds a history that has jobs. Sites and scores are left out, since the key travels unseen. */
   public static void write(HistoryFile file, Path config) throws IOException {
     if (file.history().jobs().isEmpty()) {
       return;
