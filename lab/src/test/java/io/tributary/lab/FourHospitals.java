@@ -1,6 +1,5 @@
 package io.tributary.lab;
 
-
 import io.tributary.common.job.JobSpec;
 import io.tributary.simulation.FederationHome;
 import io.tributary.simulation.LoopbackPort;
