@@ -30,8 +30,12 @@ COLUMNS = {
     "logistic": "pooled logistic head",
     "peft": "pooled PEFT",
     "alone": "each site alone",
+    "shared": "shared noise",
+    "opacus": "pooled Opacus",
     "time": "head-only job's time over encoding once",
 }
+PRIVATE_COLUMNS = ["federated", "shared", "opacus"]
+PLAIN_COLUMNS = [column for column in COLUMNS if column not in PRIVATE_COLUMNS[1:]]
 
 
 def overlaid(job: Json, keys: Json) -> Json:
@@ -48,8 +52,11 @@ def remove_data_and_models(folder: Path) -> None:
 class Row:
     """One task of the suite. Each run has a folder with its job, its log and its result."""
 
-    def __init__(self, name: str, options: argparse.Namespace) -> None:
-        self.name, self.options = name, options
+    def __init__(self, name: str, epsilon: float, options: argparse.Namespace) -> None:
+        """An epsilon of 0 stands for no privacy."""
+        self.name, self.epsilon, self.options = f"{name}-epsilon-{epsilon:g}" if epsilon else name, epsilon, options
+        privacy = {"protect": "record", "epsilon": epsilon, "delta": quality_pooled.DELTA}
+        self.keys: Json = overlaid({"privacy": privacy}, options.job) if epsilon else options.job
         self.study: Study = SUITE[name](options.data.resolve())
         self.task = self.study.task
         self.failed = False
@@ -78,8 +85,8 @@ class Row:
         settings = f"--seed {seed} --workers {workers} --precision {self.options.precision}"
         return self.tributary(folder, f"simulate --job job.yaml --data sites --partition by-file --out run {settings}")
 
-    def trained(self, sites: Sequence[str], seed: int, folder: Path) -> Json:
-        seconds = self.simulate(sites, self.options.job, self.options.cores, seed, folder)
+    def trained(self, sites: Sequence[str], keys: Json, seed: int, folder: Path) -> Json:
+        seconds = self.simulate(sites, keys, self.options.cores, seed, folder)
         self.tributary(folder, "model export --model run --format safetensors --out merged")
         model = self.task.model(str(folder / "merged"), lora=False)
         return {"seconds": seconds, **{name: self.task.scores(model, records) for name, records in self.study.scored.items()}}
@@ -133,15 +140,20 @@ class Row:
     def cell(self, column: str) -> str:
         sites = list(self.study.sites)
         if column == "federated":
-            return self.scores(f"{self.ours}/federated", partial(self.trained, sites))
+            return self.scores(f"{self.ours}/federated", partial(self.trained, sites, self.keys))
+        if column == "shared" and self.task.head is not Head.CAUSAL_LM:
+            shared = {"privacy": {"masked": True, "shared-noise": True}, "round": {"cohort": len(sites), "quorum": len(sites)}}
+            return self.scores(f"{self.ours}/shared", partial(self.trained, sites, overlaid(self.keys, shared)))
         if column == "alone":
-            return "; ".join(f"{site} {self.scores(f'{self.ours}/alone-{site}', partial(self.trained, [site]))}" for site in sites)
+            return "; ".join(f"{site} {self.scores(f'{self.ours}/alone-{site}', partial(self.trained, [site], self.keys))}" for site in sites)
         if column == "peft":
             return self.scores(column, lambda seed, _: quality_pooled.lora(self.study, seed))
         if not isinstance(self.task, Classification):
             return ""
         if column == "logistic":
             return self.scores(column, lambda seed, _: quality_pooled.logistic(self.study, seed, self.options.work))
+        if column == "opacus":
+            return self.scores(column, lambda seed, _: quality_pooled.private_head(self.study, self.epsilon, seed, self.options.work))
         runs = self.results(f"{self.ours}/time", self.timed)
         return "; ".join(f"{clock} {self.mean([run['job'][clock] / run['once'][clock] for run in runs], 2)}" for clock in ("elapsed", "processor"))
 
@@ -151,7 +163,8 @@ def main() -> None:
     parser.add_argument("--data", type=Path, required=True, help="the directory of the data sets")
     parser.add_argument("--work", type=Path, required=True, help="where results are kept")
     parser.add_argument("--tasks", nargs="+", choices=SUITE, default=list(SUITE))
-    parser.add_argument("--columns", nargs="+", choices=COLUMNS, default=list(COLUMNS))
+    parser.add_argument("--columns", nargs="+", choices=COLUMNS)
+    parser.add_argument("--epsilons", type=float, nargs="+", default=[], help="measure private jobs, such as at 8 3 1")
     parser.add_argument("--seeds", type=int, nargs="+", default=[1, 2, 3])
     parser.add_argument("--job", type=json.loads, default={}, help="keys to lay over each draft, as JSON; null removes one")
     parser.add_argument("--precision", default="auto", help="as simulate's; the peers and the scores stay in float32")
@@ -161,10 +174,14 @@ def main() -> None:
     parser.add_argument("--label", default="build", help="names Tributary's results: give another after you rebuild the program")
     parser.add_argument("--cores", type=int, default=1)
     options = parser.parse_args()
+    known = PRIVATE_COLUMNS if options.epsilons else PLAIN_COLUMNS
+    options.columns = options.columns or known
+    if not set(options.columns) <= set(known) or any(epsilon <= 0 for epsilon in options.epsilons):
+        parser.error(f"--epsilons must be above 0, and --columns must here be among: {' '.join(known)}")
     torch.set_num_threads(options.cores)
     transformers.logging.set_verbosity_error()
     transformers.logging.disable_progress_bar()
-    rows = [Row(name, options) for name in options.tasks]
+    rows = [Row(name, epsilon, options) for name in options.tasks for epsilon in options.epsilons or [0]]
     table = [
         ["task", "validation score" if options.validation else "test score", *(COLUMNS[each] for each in options.columns)],
         ["---", "---", *["---:"] * len(options.columns)],

@@ -1,4 +1,4 @@
-"""What a careful user gets from the pooled data, with scikit-learn or PEFT."""
+"""What a careful user gets from the pooled data, with scikit-learn, PEFT or Opacus."""
 
 import importlib
 import itertools
@@ -13,6 +13,8 @@ from peft_tasks import Classification, Scores
 from quality_suite import Study, split_off
 
 RIDGES = (0.1, 0.3, 1, 3, 10, 30, 100, 300, 1000, 3000)
+PRIVATE_RATES = (1, 3, 10, 30, 100, 300)
+DELTA = 1e-5
 
 
 def held_out_and_training(study: Study, seed: int) -> tuple[list[str], list[str]]:
@@ -58,6 +60,47 @@ def logistic(study: Study, seed: int, work: Path) -> dict[str, Scores]:
     with importlib.import_module("threadpoolctl").threadpool_limits(torch.get_num_threads()):
         heads = [regression(alpha=ridge, max_iter=1000).fit(*table(training)) for ridge in RIDGES]
     best = min(heads, key=lambda head: scores(head, held_out)["loss"])
+    return {name: scores(best, records) for name, records in study.scored.items()}
+
+
+def private_head(study: Study, epsilon: float, seed: int, work: Path) -> dict[str, Scores]:
+    """Opacus takes full-batch steps on the frozen vectors. Neither centring them nor choosing the rate is charged to epsilon."""
+    task, steps = study.task, 40
+    assert isinstance(task, Classification)
+    vectors = encoded(study, work / f"{Path(task.base).name}.vectors")
+    held_out, training = held_out_and_training(study, seed)
+    centre = torch.stack([vectors[each] for each in training]).mean(0)
+    opacus = importlib.import_module("opacus")
+    noise = opacus.accountants.utils.get_noise_multiplier(target_epsilon=epsilon, target_delta=DELTA, sample_rate=1, steps=steps)
+
+    def table(records: Sequence[str]) -> tuple[Any, Any]:
+        features = torch.nn.functional.normalize(torch.stack([vectors[each] for each in records]) - centre)
+        return torch.nn.functional.pad(features, (0, 1), value=0.15), torch.tensor([task.classes.index(task.labels(each)[0]) for each in records])
+
+    def trained(rate: float, features: Any, targets: Any) -> Any:
+        head = torch.nn.Linear(features.shape[1], len(task.classes), bias=False)
+        torch.nn.init.zeros_(head.weight)
+        model, optimizer, loss, _ = opacus.PrivacyEngine().make_private(
+            module=head,
+            optimizer=torch.optim.SGD(head.parameters(), lr=rate, momentum=0.8),
+            criterion=torch.nn.CrossEntropyLoss(),
+            data_loader=torch.utils.data.DataLoader(torch.utils.data.TensorDataset(features, targets), batch_size=len(targets)),
+            noise_multiplier=noise,
+            max_grad_norm=0.5,
+            grad_sample_mode="ghost",
+        )
+        for _ in range(steps):
+            loss(model(features), targets).backward()
+            optimizer.step()
+            optimizer.zero_grad()
+        return head.weight.detach()
+
+    def scores(weight: Any, records: Sequence[str]) -> Scores:
+        features, targets = table(records)
+        return task.scores_of(list(zip((features @ weight.T)[:, None], targets[:, None], strict=True)))
+
+    torch.manual_seed(seed)
+    best = max((trained(rate, *table(training)) for rate in PRIVATE_RATES), key=lambda weight: scores(weight, held_out)["score"])
     return {name: scores(best, records) for name, records in study.scored.items()}
 
 

@@ -1,5 +1,7 @@
 """The tasks on which the defaults are measured. Their records are the same for every seed."""
 
+import csv
+import io
 import random
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
@@ -63,6 +65,18 @@ def banking77(data: Path) -> Study:
     return Study(task, {file.stem: task.read(file) for file in files}, *split_off(task.read(data / "banking77/test.csv"), 4))
 
 
+def ten_sites(data: Path) -> Study:
+    """Some of these texts have line breaks, and a record must be one line."""
+
+    def read(file: Path) -> list[str]:
+        lines = io.StringIO()
+        with file.open(encoding="utf-8", newline="") as rows:
+            csv.writer(lines).writerows((" ".join(text.split()), label.rstrip("?")) for text, label in csv.reader(rows))
+        return lines.getvalue().splitlines()[1:]
+
+    return replace(banking77(data), sites={file.stem: read(file) for file in found(data, "banking77/ten-sites/*.csv")})
+
+
 def reviews(data: Path, kind: type[Texts] = Texts) -> Study:
     files = found(data, "sentiment/*.csv")
     task = kind(MINILM, files)
@@ -118,6 +132,7 @@ def hundred_to_one(data: Path) -> Study:
 
 SUITE: dict[str, Callable[[Path], Study]] = {
     "banking77": banking77,
+    "ten-sites": ten_sites,
     "reviews": reviews,
     "entities": entities,
     "medquad": medquad,

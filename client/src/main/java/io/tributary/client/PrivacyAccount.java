@@ -12,9 +12,24 @@ import java.util.List;
 public final class PrivacyAccount {
   private final SpendAccount account;
 
-  /** What {@code client budget} shows; each epsilon is at this delta. */
+  /**
+   * What {@code client budget} shows; each epsilon is at this delta.
+   *
+   * @param spentWithoutTrust by this site's own noise alone; null unless a run has shared its noise
+   */
   public record Statement(
-      Double budget, double delta, double spent, double withRunsUnderWay, List<Entry> runs) {}
+      Double budget,
+      double delta,
+      double spent,
+      double withRunsUnderWay,
+      List<Entry> runs,
+      Double spentWithoutTrust) {
+    /** For runs that share no noise. */
+    public Statement(
+        Double budget, double delta, double spent, double withRunsUnderWay, List<Entry> runs) {
+      this(budget, delta, spent, withRunsUnderWay, runs, null);
+    }
+  }
 
   /** One run; the missing rounds are not among the others. */
   public record Entry(

@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * The configuration of a site agent, read whole and checked whole before anything starts.
@@ -409,6 +410,15 @@ public record SiteConfig(
       entry.setValue(entry.getValue().restrictedByBudget(policy, privacy));
     }
     datasets = Collections.unmodifiableMap(named);
+    if (Stream.concat(Stream.of(policy), named.values().stream().map(Dataset::policy))
+        .anyMatch(
+            each ->
+                each != null
+                    && Boolean.TRUE.equals(each.sharedNoise())
+                    && each.trustedSites() == null)) {
+      throw new IllegalArgumentException(
+          "policy.shared-noise needs policy.trusted-sites: list the sites whose noise this site may rely on");
+    }
     if (data == null
         && datasets.values().stream().allMatch(each -> each.data() == null)
         && engine.kind() != EngineRules.Kind.DL4J) {

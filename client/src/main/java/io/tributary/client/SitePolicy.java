@@ -52,6 +52,7 @@ import java.util.Objects;
  *     those of an earlier one; default false
  * @param listNames whether the coordinator may list the names of data sets and columns; default
  *     false
+ * @param sharedNoise whether jobs may rely on the noise of the trusted sites; default false
  */
 public record SitePolicy(
     Long maxModelBytes,
@@ -78,7 +79,8 @@ public record SitePolicy(
     Boolean unmaskedHistograms,
     Long maxBaseBytes,
     Boolean refuseSimilarRows,
-    Boolean listNames) {
+    Boolean listNames,
+    Boolean sharedNoise) {
 
   /** Who lets a job in that is within all bounds. */
   public enum Approval {
@@ -100,6 +102,62 @@ public record SitePolicy(
   // A flat vector has at most 2^31 - 1 floats.
   private static final long MOST_MODEL_BYTES = 8 * GIB;
   private static final long MOST_STEPS = 1_000_000_000_000L;
+
+  /** The constructor of releases d3dfaffe and f0be87fc. */
+  public SitePolicy(
+      Long maxModelBytes,
+      Long maxStepsPerTask,
+      Boolean oneClass,
+      List<String> columns,
+      String trustedSites,
+      Integer leastSum,
+      Boolean repeatMasked,
+      List<String> jobs,
+      List<String> models,
+      Integer maxRounds,
+      Long maxBytes,
+      Double maxHours,
+      Integer leastCohort,
+      Double maxEpsilon,
+      List<String> metrics,
+      List<String> quietHours,
+      Approval approval,
+      Boolean statistics,
+      Integer leastCell,
+      List<AnalysisRules.Method> analyses,
+      Boolean pooledCells,
+      Boolean unmaskedHistograms,
+      Long maxBaseBytes,
+      Boolean refuseSimilarRows,
+      Boolean listNames) {
+    this(
+        maxModelBytes,
+        maxStepsPerTask,
+        oneClass,
+        columns,
+        trustedSites,
+        leastSum,
+        repeatMasked,
+        jobs,
+        models,
+        maxRounds,
+        maxBytes,
+        maxHours,
+        leastCohort,
+        maxEpsilon,
+        metrics,
+        quietHours,
+        approval,
+        statistics,
+        leastCell,
+        analyses,
+        pooledCells,
+        unmaskedHistograms,
+        maxBaseBytes,
+        refuseSimilarRows,
+        listNames,
+        null);
+  }
 
   /** The constructor of release e71cf6d4. */
   public SitePolicy(
@@ -249,6 +307,7 @@ public record SitePolicy(
     positive("max-epsilon", maxEpsilon);
     oneClass = oneClass != null && oneClass;
     repeatMasked = Boolean.TRUE.equals(repeatMasked);
+
     if (leastSum != null) {
       Checks.atLeast("policy.least-sum", leastSum, PrivacyRules.FEWEST_MEMBERS);
     }
@@ -315,6 +374,7 @@ public record SitePolicy(
     private Long maxBaseBytes;
     private Boolean refuseSimilarRows;
     private Boolean listNames;
+    private Boolean sharedNoise;
 
     private Builder() {}
 
@@ -443,6 +503,11 @@ public record SitePolicy(
       return this;
     }
 
+    public Builder sharedNoise(Boolean sharedNoise) {
+      this.sharedNoise = sharedNoise;
+      return this;
+    }
+
     /** Makes the record, with the checks of its constructor. */
     public SitePolicy build() {
       return new SitePolicy(
@@ -470,7 +535,8 @@ public record SitePolicy(
           unmaskedHistograms,
           maxBaseBytes,
           refuseSimilarRows,
-          listNames);
+          listNames,
+          sharedNoise);
     }
   }
 }

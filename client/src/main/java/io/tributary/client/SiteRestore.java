@@ -11,6 +11,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.program.RoundProgram;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.receipts.Receipt;
 import io.tributary.common.receipts.StatementBodies;
@@ -116,7 +117,7 @@ public final class SiteRestore {
     if (!job.protectsRecords()
         || releases.getUpdates() > trained
         || trained > last
-        || last > job.rounds()
+        || last > RoundProgram.of(job).maxSequence()
         || releases.getEvaluations() > last + 1) {
       throw new StatementException("they are more than the job and the receipt allow");
     }

@@ -33,7 +33,6 @@ import io.tributary.common.job.Statistics;
 import io.tributary.common.job.internal.JobStudy;
 import io.tributary.common.masks.Members;
 import io.tributary.common.older.StatedTimes;
-import io.tributary.common.program.Payload;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.Certificates;
@@ -537,7 +536,7 @@ public record UpdateExplanation(
         null,
         null,
         RoundProgram.of(job)
-            .release(Payload.HEAD_SUMS)
+            .headSums()
             .map(sums -> HeadSumsReview.sentences(job, sums))
             .orElse(null));
   }

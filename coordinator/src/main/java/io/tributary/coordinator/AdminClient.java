@@ -12,6 +12,7 @@ import io.tributary.common.base.Submission;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.history.Histories;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.job.JobSpec;
@@ -177,6 +178,18 @@ public final class AdminClient implements JobReader {
         }
         return answer;
       } catch (UserErrorException e) {
+        if (Exchanges.areNoisy(sent)
+            && e.getMessage().contains("local.head")
+            && e.getMessage().contains("noisy")) {
+          List<JobSpec> older =
+              submission.choices().stream().filter(job -> !Exchanges.areNoisy(job)).toList();
+          if (!older.isEmpty()) {
+            LoggerFactory.getLogger(AdminClient.class)
+                .warn(
+                    "The job trains its head by DP-SGD, which is weaker, because the coordinator is of an older release.");
+            return offer(path, new Submission(older.get(0), older, submission.openKeys()));
+          }
+        }
         if (submission.isPlain() || !plain.hasNext() || !e.getMessage().contains("unknown key ")) {
           throw e;
         }

@@ -2,8 +2,16 @@ package io.tributary.training;
 
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.exchange.Stage;
+import io.tributary.common.head.ClippedSums;
+import io.tributary.common.head.HeadRecord;
+import io.tributary.common.head.HeadShape;
+import io.tributary.common.head.LastLayer;
+import io.tributary.common.head.Standardization;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
+import io.tributary.common.job.internal.PrivateScore;
 import io.tributary.common.privacy.NoisySum;
 import io.tributary.common.privacy.SecretStream;
 import io.tributary.common.tensor.Layout;
@@ -13,10 +21,12 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
+import java.util.stream.DoubleStream;
+import java.util.stream.IntStream;
 
 /**
- * One private task: training or evaluation under a key of its own. All that it returns has its
- * noise. docs/reference/privacy.md has the formulas.
+ * One private task: training, sums for a head, or evaluation under a key of its own. All that it
+ * returns has its noise. docs/reference/privacy.md has the formulas.
  *
  * <p>A record that cannot be computed counts as nothing, because a task that failed on its account
  * would betray it. So that a full device does not turn a task into pure noise, the task fails by
@@ -76,7 +86,9 @@ public final class PrivateSteps {
     ParameterUpdate update = new ParameterUpdate(layout, local, learningRate, start);
     NoisySum sum =
         new NoisySum(
-            layout.trainableCount(), isLanguage(job) ? KAPPA_OF_LANGUAGE : KAPPA_OF_ANSWERS, sigma);
+            layout.trainableCount(),
+            PrivateScore.isLanguage(job) ? KAPPA_OF_LANGUAGE : KAPPA_OF_ANSWERS,
+            sigma);
     List<TensorSpec> trained = layout.trainableTensors();
     double expected = Math.min(local.batchSize(), records.length);
     int stepsPerTrial = Math.max(1, RECORDS_PER_TRIAL / local.batchSize());
@@ -106,7 +118,52 @@ public final class PrivateSteps {
       progress.accept(step + 1);
     }
     model.trial(true);
-    return layout.trainableDelta(start, parameters);
+    // An update has zeros in the place of a frozen head.
+    return (Exchanges.areNoisy(job) ? job.updateLayout() : layout)
+        .trainableDelta(start, parameters);
+  }
+
+  /**
+   * Answers one exchange of a noisy head. In the census, the public references follow the sums.
+   *
+   * @param encodes whether the vectors are new, so that trials are worth their time
+   * @param progress is told how many records are done; may leave by exception
+   */
+  public double[] headSums(Stage stage, boolean encodes, double sigma, LongConsumer progress) {
+    LastLayer layer = Exchanges.layer(job);
+    HeadShape shape = layer.shape();
+    double[] references = stage.isCensus() ? model.references(job) : new double[0];
+    ClippedSums sums =
+        new ClippedSums(
+            shape,
+            job.objective() == Objective.TOKEN_CLASSIFICATION,
+            stage.query(),
+            layer.read(model.parameters()),
+            stage.isCensus()
+                ? new Standardization(shape, new float[shape.width()], references[0])
+                : Standardization.of(shape, stage.standardization()));
+    for (int place = 0; place < records.length; place++) {
+      if (encodes && place % RECORDS_PER_TRIAL == 0) {
+        model.trial(false);
+      }
+      sums.add(HeadRecord.join(IntStream.of(records[place]).mapToObj(this::headInputs).toList()));
+      progress.accept(place + 1L);
+    }
+    if (encodes) {
+      model.trial(false);
+    }
+    return DoubleStream.concat(
+            Arrays.stream(sums.withNoise(sigma, outer)), Arrays.stream(references))
+        .toArray();
+  }
+
+  private HeadRecord headInputs(int row) {
+    try {
+      return model.headInputs(row);
+    } catch (RuntimeException e) {
+      failures.accept(row, e);
+      return HeadRecord.EMPTY;
+    }
   }
 
   /**
@@ -116,7 +173,17 @@ public final class PrivateSteps {
    * @param progress is told how many records are done; may leave by exception
    */
   public long evaluate(double sigma, LongConsumer progress) {
-    double most = mostLoss(job);
+    return evaluate(sigma, 0, progress)[0];
+  }
+
+  /**
+   * The same, followed by the sum of their {@link PrivateScore}s in those units. Without noise for
+   * it, that is 0.
+   */
+  public long[] evaluate(double sigma, double scoreSigma, LongConsumer progress) {
+    PrivateScore score = PrivateScore.of(job);
+    long scores = 0;
+    double most = PrivateScore.maxLoss(job);
     long sum = 0;
     for (int place = 0; place < records.length; place++) {
       if (place % RECORDS_PER_TRIAL == 0) {
@@ -124,6 +191,7 @@ public final class PrivateSteps {
       }
       SecretStream own = inner.at(1L + place);
       double total = 0;
+      double shares = 0;
       for (int row : records[place]) {
         double loss = Double.NaN;
         try {
@@ -132,29 +200,21 @@ public final class PrivateSteps {
           failures.accept(row, e);
         }
         total += Double.isFinite(loss) ? Math.max(0, loss) : most;
+        shares += score.share(loss, model.lastAccuracy(), most);
       }
+      scores += (long) Math.rint(LOSS_UNITS * shares / records[place].length);
       sum += (long) Math.rint(LOSS_UNITS * Math.min(total / records[place].length, most));
       progress.accept(place + 1L);
     }
     model.trial(false);
-    return sum + outer.gaussian(lossSpread(job, sigma));
+    return new long[] {
+      sum + outer.gaussian(lossSpread(job, sigma)),
+      scoreSigma > 0 ? scores + outer.gaussian((long) Math.ceil(scoreSigma * (LOSS_UNITS + 1))) : 0
+    };
   }
 
   /** The parameter of an evaluation's discrete Gaussian. */
   public static long lossSpread(JobSpec job, double sigma) {
-    return (long) Math.ceil(sigma * (LOSS_UNITS * mostLoss(job) + 1));
-  }
-
-  /** Twice the loss of a model that knows nothing. */
-  private static double mostLoss(JobSpec job) {
-    List<String> classes = job.data().classNames();
-    return 2
-        * (isLanguage(job)
-            ? Math.log(job.model().textConfig().vocabularySize())
-            : classes == null || classes.size() < 2 ? 1 : Math.log(classes.size()));
-  }
-
-  private static boolean isLanguage(JobSpec job) {
-    return job.objective() == Objective.LANGUAGE_MODEL || job.objective().hidesTokens();
+    return (long) Math.ceil(sigma * (LOSS_UNITS * PrivateScore.maxLoss(job) + 1));
   }
 }

@@ -1,5 +1,7 @@
 package io.tributary.training;
 
+import io.tributary.common.head.HeadRecord;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.privacy.NoisySum;
 import io.tributary.common.tensor.Layout;
 import java.util.random.RandomGenerator;
@@ -45,4 +47,21 @@ public interface RecordModel {
 
   /** The mean loss of a row's predictions. */
   double loss(int row, RandomGenerator random);
+
+  /**
+   * The share of right answers in the row whose {@link #loss} was asked last, if it has classes.
+   */
+  default double lastAccuracy() {
+    return Double.NaN;
+  }
+
+  /** What a noisy head reads of a row. */
+  default HeadRecord headInputs(int row) {
+    throw new UnsupportedOperationException("this model has no head to solve");
+  }
+
+  /** What a noisy head's census learns without any record: see {@link ReferenceVectors}. */
+  default double[] references(JobSpec job) {
+    throw new UnsupportedOperationException("this model has no head to solve");
+  }
 }

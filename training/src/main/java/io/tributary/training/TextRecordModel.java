@@ -2,6 +2,9 @@ package io.tributary.training;
 
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.head.HeadRecord;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.VisionRules;
 import io.tributary.common.privacy.NoisySum;
@@ -9,15 +12,19 @@ import io.tributary.common.tensor.Layout;
 import io.tributary.training.backend.GpuFullException;
 import io.tributary.training.engine.BatchImage;
 import io.tributary.training.engine.ClassWeights;
+import io.tributary.training.engine.HeadEncoder;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.RecordExamples;
 import io.tributary.training.finetune.FineTuningEngine;
 import io.tributary.training.finetune.PackedRecords;
 import io.tributary.training.frozen.FrozenHead;
+import io.tributary.training.frozen.HeadVectors;
 import io.tributary.training.torch.TorchEngine;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
+import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
@@ -39,13 +46,18 @@ final class TextRecordModel implements RecordModel {
   private final Optional<PackedRecords> packed;
   private final Deque<TokenBatch> waiting = new ArrayDeque<>(); // in the pack, in its order
 
+  private final Optional<HeadVectors> cached; // of a noisy head
+  private double lastAccuracy = Double.NaN;
+
   TextRecordModel(
       TextModelConfig config,
       LanguageModelEngine model,
       Layout layout,
       float[] parameters,
       RecordExamples texts,
-      ClassWeights classWeights) {
+      ClassWeights classWeights,
+      Optional<HeadVectors> cached) {
+    this.cached = cached;
     this.config = config;
     this.model = model;
     this.layout = layout;
@@ -94,8 +106,15 @@ final class TextRecordModel implements RecordModel {
   }
 
   private void addAlone(TokenBatch one, NoisySum sum) {
-    double unusedLoss = model.lossAndGradient(parameters, one, gradient);
-    sum.addRecord(layout, gradient, weight(one));
+    double loss = model.lossAndGradient(parameters, one, gradient);
+    sum.addRecord(layout, gradient, weight(one), residualShare(loss));
+  }
+
+  /** A noisy head is calibrated at the end, so its adapters may use the whole norm. */
+  private double residualShare(double loss) {
+    return config.head().kind() == HeadRules.Kind.CLASSIFICATION && cached.isEmpty()
+        ? NoisySum.residualShare(loss)
+        : 1;
   }
 
   private double weight(TokenBatch one) {
@@ -112,7 +131,12 @@ final class TextRecordModel implements RecordModel {
   }
 
   private Consumer<float[]> addsNext(NoisySum sum) {
-    return each -> sum.addRecord(layout, each, weight(waiting.removeFirst()));
+    return each ->
+        sum.addRecord(
+            layout,
+            each,
+            weight(waiting.removeFirst()),
+            residualShare(packed.orElseThrow().loss()));
   }
 
   /** The records of a pack that fails are computed alone, so that none is lost for another. */
@@ -137,11 +161,48 @@ final class TextRecordModel implements RecordModel {
     TokenBatch one = TokenBatch.of(config, 1);
     AnswerEvaluator evaluator = new AnswerEvaluator(config, 1);
     try {
-      texts.fill(text, true, random, one, () -> evaluator.add(model, parameters, one));
+      texts.fill(
+          text,
+          true,
+          random,
+          one,
+          () ->
+              cached.ifPresentOrElse(
+                  vectors -> evaluator.add(vectors::logitsAtTargets, one),
+                  () -> evaluator.add(model, parameters, one)));
     } catch (OutOfMemoryError e) {
       throw tooLarge(e);
     }
-    return evaluator.evaluation().totalLoss() / evaluator.evaluation().targetCount();
+    Evaluation found = evaluator.evaluation();
+    lastAccuracy = (double) found.rightCount() / found.targetCount();
+    return found.totalLoss() / found.targetCount();
+  }
+
+  @Override
+  public double lastAccuracy() {
+    return lastAccuracy;
+  }
+
+  @Override
+  public HeadRecord headInputs(int text) {
+    TokenBatch one = TokenBatch.of(config, 1);
+    List<HeadRecord> windows = new ArrayList<>();
+    try {
+      texts.fill(
+          text,
+          true,
+          new SplittableRandom(0),
+          one,
+          () -> windows.add(cached.orElseThrow().inputs(one, weight(one))));
+    } catch (OutOfMemoryError e) {
+      throw tooLarge(e);
+    }
+    return HeadRecord.join(windows);
+  }
+
+  @Override
+  public double[] references(JobSpec job) {
+    return ReferenceVectors.of(job, (HeadEncoder) model, parameters);
   }
 
   /** As an error it would end the task, and so betray that a long text was drawn. */

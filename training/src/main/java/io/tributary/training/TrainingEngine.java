@@ -65,7 +65,7 @@ public final class TrainingEngine implements AutoCloseable {
 
   private record Kept(Object key, Object arrays, Runnable free) {}
 
-  private final Map<String, Kept> kept = new TreeMap<>(); // of models of tables, by purpose
+  private final Map<String, Kept> kept = new TreeMap<>(); // by purpose
 
   /** One thread for everything. */
   public TrainingEngine() {
@@ -308,9 +308,27 @@ public final class TrainingEngine implements AutoCloseable {
   /** The model in use on one text at a time, until the engine's next task. */
   public RecordModel byRecord(float[] base, RecordExamples texts) {
     ClassWeights weights = classWeights(job().local());
+    if (Exchanges.areNoisy(job)) {
+      HeadVectors cached =
+          kept("head vectors", new Object(), () -> headVectors(base), HeadVectors::close);
+      return new TextRecordModel(
+          config,
+          trainingEngine(EVALUATION_BATCH),
+          Exchanges.layer(job).frozen(),
+          base.clone(),
+          texts,
+          weights,
+          Optional.of(cached));
+    }
     Loaded model = load(base, 1, true);
     return new TextRecordModel(
-        config, model.engine(), model.layout(), model.parameters().clone(), texts, weights);
+        config,
+        model.engine(),
+        model.layout(),
+        model.parameters().clone(),
+        texts,
+        weights,
+        Optional.empty());
   }
 
   private ClassWeights classWeights(LocalTraining local) {

@@ -13,6 +13,7 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
+import io.tributary.common.exchange.PrivateOutlook;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.history.ModelHistory;
 import io.tributary.common.job.JobSpec;
@@ -34,6 +35,7 @@ import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.DataCoverage;
 import io.tributary.coordinator.job.JobStatus;
+import io.tributary.coordinator.job.PrivateResults;
 import io.tributary.coordinator.store.DeletedJobs;
 import io.tributary.training.jobs.JobChanges;
 import io.tributary.training.jobs.StatedJobs;
@@ -43,6 +45,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
@@ -119,7 +122,8 @@ final class JobCommand extends Noun {
                   known.lines().forEach(out::println);
                 });
             if (ShownLoss.isNoisy(spec)) {
-              ending.result(BestRound.PRIVATE);
+              ending.result(
+                  PrivateResults.remark(spec, new BestRound(spec, status.history()).kept(false)));
             }
             warning.ifPresent(ending::warning);
             ending.print(out);
@@ -232,8 +236,19 @@ final class JobCommand extends Noun {
           stated, this::jobs, connectedSites, Optional.ofNullable(config), err());
     }
 
+    static Optional<String> outlook(JobSpec job, Map<String, SiteCheck> checks) {
+      return PrivateOutlook.warning(
+              job,
+              checks.values().stream().map(SiteCheck::usableRows).filter(Objects::nonNull).toList())
+          .map(why -> BestRound.WARNING + why);
+    }
+
     final JobView submit(Submission submission) {
       JobSpec job = submission.job();
+      if (job.protectsRecords()) {
+        outlook(job, coordinator().check(job, submission.fallbacks(), submission.openKeys()))
+            .ifPresent(err()::println);
+      }
       return coordinator()
           .submitBody(
               submission.toJson(),
@@ -285,6 +300,7 @@ final class JobCommand extends Noun {
       JobMethod.name(chosen).ifPresent(name -> notes.println("method: " + name));
       JobMethod.warnings(submission.stated().orElseThrow(), chosen)
           .forEach(line -> notes.println(BestRound.WARNING + line));
+      outlook(spec, checks).ifPresent(notes::println);
       output.print(
           checks,
           out -> {

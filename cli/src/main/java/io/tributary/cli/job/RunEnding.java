@@ -34,7 +34,8 @@ public final class RunEnding {
   /** Says how good the model is, by the scores that this job has. */
   public void scores(
       JobSpec job, @Nullable Double before, @Nullable Double after, @Nullable Scores scores) {
-    String data = job.evaluatesOnTest() ? "test" : "validation";
+    String data =
+        job.evaluatesOnTest() ? "test" : job.protectsRecords() ? "capped validation" : "validation";
     if (after != null && job.analysis() == null && !job.asksStatistics()) {
       result(
           "%s loss (lower is better): %s"

@@ -13,12 +13,16 @@ import io.tributary.client.PrivacyAccount;
 import io.tributary.client.SiteConfig;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.config.Checks;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.exchange.NoisySchedule;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.privacy.Accountant;
 import io.tributary.common.tls.SiteName;
 import io.tributary.simulation.attack.EpsilonAudit;
+import io.tributary.simulation.attack.HeadAudit;
 import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -169,7 +173,7 @@ public final class PrivacyCommand extends Noun {
       name = "audit",
       description = {
         "Measure a lower bound of a job's epsilon, and compare it with the accountant's.",
-        "1,000 invented records (canaries) go through a site's DP-SGD steps. The exit code is 1 if more leaks than the accountant allows. See docs/reference/attacks.md."
+        "1,000 invented records (canaries) go through a site's DP-SGD steps, or through the sums of a noisy head. The exit code is 1 if more leaks than the accountant allows. See docs/reference/attacks.md."
       },
       footer = {"", "Example:", "  tributary privacy audit --job examples/attacks/audit.yaml"})
   static final class Audit extends Verb {
@@ -201,15 +205,7 @@ public final class PrivacyCommand extends Noun {
       Usage.require(
           stated.protectsRecords() && stated.rounds() > 0,
           job + " has no epsilon to audit: state privacy.protect: record, and rounds");
-      Counted shown = new Counted();
-      LiveLine.show(shown);
-      EpsilonAudit.Result found =
-          new EpsilonAudit(stated, values, new SecureRandom())
-              .run(
-                  noise,
-                  done ->
-                      shown.at(
-                          "auditing: step", done, (long) stated.rounds() * stated.local().steps()));
+      EpsilonAudit.Result found = audited(stated);
       LiveLine.finish();
       int unused =
           output.print(
@@ -242,6 +238,37 @@ public final class PrivacyCommand extends Noun {
                             : "The audit has found no defect. That is no proof that there is none.");
               });
       return found.refutes() ? UserErrorException.Kind.FAILED.exitCode() : 0;
+    }
+
+    /**
+     * Of a job with adapters and a noisy head it returns the head's audit, unless the adapters'
+     * fails.
+     */
+    private EpsilonAudit.Result audited(JobSpec stated) {
+      Counted shown = new Counted();
+      LiveLine.show(shown);
+      if (!Exchanges.areAllOf(stated)) {
+        EpsilonAudit.Result ofSteps =
+            new EpsilonAudit(
+                    Kinds.with(
+                        stated, "privacy", Kinds.with(stated.privacy(), "shared-noise", null)),
+                    values,
+                    new SecureRandom())
+                .run(
+                    noise,
+                    done ->
+                        shown.at(
+                            "auditing: step",
+                            done,
+                            (long) stated.rounds() * stated.local().steps()));
+        if (ofSteps.refutes() || !Exchanges.areNoisy(stated)) {
+          return ofSteps;
+        }
+      }
+      return new HeadAudit(stated, values, new SecureRandom())
+          .run(
+              noise,
+              done -> shown.at("auditing: exchange", done, NoisySchedule.of(stated).exchanges()));
     }
   }
 
@@ -353,6 +380,12 @@ public final class PrivacyCommand extends Noun {
                 statement.spent(),
                 PrivacyAccount.shown(statement.delta()),
                 statement.withRunsUnderWay());
+            if (statement.spentWithoutTrust() != null) {
+              out.printf(
+                  Locale.ROOT,
+                  "That relies on the noise of trusted sites. Without that trust, epsilon %.2f is spent.%n",
+                  statement.spentWithoutTrust());
+            }
             out.println(
                 statement.budget() == null
                     ? "This site has no budget: it also takes jobs without privacy, which no"

@@ -7,6 +7,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.Scores;
 import io.tributary.common.time.Durations;
+import io.tributary.coordinator.job.BestRound;
 import io.tributary.simulation.virtual.Deal;
 import io.tributary.simulation.virtual.RoundLine;
 import io.tributary.simulation.virtual.SimulationListener;
@@ -75,6 +76,11 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
   /** Says that only a head is trained. Then the first round's pace tells nothing of the others. */
   void encodesOnce() {
     encodesOnce = true;
+  }
+
+  @Override
+  public void cannotLearn(String why) {
+    say("%s", BestRound.WARNING + why);
   }
 
   @Override

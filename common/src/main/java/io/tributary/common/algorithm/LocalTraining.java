@@ -109,7 +109,9 @@ public record LocalTraining(
     /** From the sites' summed gradients, as on pooled data. Local steps leave it as it is. */
     SOLVED,
     /** By local steps and aggregation, like all other tensors. */
-    TRAINED;
+    TRAINED,
+    /** Solved from clipped sums with noise, under differential privacy. */
+    NOISY;
 
     @Override
     public String toString() {

@@ -57,7 +57,8 @@ public final class FineTuningDefaults {
     WHOLE_IMAGE(Release.D3DFAFFE, Sites.NEWER),
     PATIENT_IDS(Release.D3DFAFFE, Sites.NEWER),
     BEST_ROUND(Release.D3DFAFFE, Sites.ALL),
-    SGD_RATE(Release.F0BE87FC, Sites.ALL);
+    SGD_RATE(Release.F0BE87FC, Sites.ALL),
+    NOISY_HEAD(Release.F0BE87FC, Sites.NEWER);
 
     /** The releases that read {@code model.from}, newest first. */
     public enum Release {
@@ -140,7 +141,8 @@ public final class FineTuningDefaults {
     List<String> keys =
         new ArrayList<>(
             List.of("local.steps", "local.epochs", "local.site-steps", "model.head.prior"));
-    if (stated.impliedHead() == null) {
+    // A noisy solve starts from the head that is there, so it forgets no more than training does.
+    if (stated.impliedHead() == null && !stated.isPrivate()) {
       keys.add("model.initial-weights");
     }
     if (stated.keys().at("/model/tuning/kind").asText().equals("head-only")) {
@@ -160,6 +162,28 @@ public final class FineTuningDefaults {
             && !checkpoint.model().base().classifier()
         ? HeadRules.Pooling.FAMILY
         : null;
+  }
+
+  /**
+   * Adapters take budget from the head, and the suite shows no gain for it. So a job must ask for
+   * them.
+   */
+  void fillUnderNoisyHead() {
+    TransformerConfig start = stated.start();
+    boolean tunesMore =
+        (stated.startsFromWeights()
+                && (start == null || start.tuning().kind() != TuningRules.Kind.HEAD_ONLY))
+            || Stream.of("model.tuning", "server", "data.augment").anyMatch(stated::states)
+            || stated
+                .keys()
+                .path("local")
+                .propertyStream()
+                .anyMatch(key -> !Set.of("head", "class-weights").contains(key.getKey()));
+    String why = "default under a noisy head";
+    if (!tunesMore) {
+      fill("model.tuning.kind", "head-only", why);
+    }
+    fill("rounds", tunes("head-only") ? 1 : 5, why);
   }
 
   void fillModel(Pretrained.Tokens tokens) {
@@ -225,7 +249,7 @@ public final class FineTuningDefaults {
       fillPrivate();
     }
     if (!sized) {
-      if (solvesHead && tunes("lora")) {
+      if (solvesHead && !noisy && tunes("lora")) {
         fillUnderSolvedHead();
       }
       if (classes != null && stated.takes(NewDefault.TAGGER_PRIOR)) {

@@ -27,6 +27,8 @@ import org.jspecify.annotations.Nullable;
 /** Makes a whole job of stated keys, a checkpoint and the defaults. Use it for one call. */
 @NullMarked
 final class FineTuningResolver {
+  private static final String SHARED_NOISE = "privacy.shared-noise";
+
   private final StatedJob stated;
   private final UnresolvedJob asked;
   private final Pretrained checkpoint;
@@ -41,9 +43,21 @@ final class FineTuningResolver {
   }
 
   static StatedJob.Resolved resolve(StatedJob stated, IntSupplier sites) {
+    StatedJob.Resolved found = withBestHead(stated, sites);
+    if (!stated.states(SHARED_NOISE)) {
+      return found;
+    }
+    // This key comes last, because it is refused until the head is noisy.
+    ObjectNode keys = JobKeys.of(found.job());
+    keys.withObjectProperty("privacy").set("shared-noise", JobKeys.at(stated.keys(), SHARED_NOISE));
+    return new StatedJob.Resolved(stated, JobKeys.job(keys, stated.source()), found.reasons());
+  }
+
+  private static StatedJob.Resolved withBestHead(StatedJob stated, IntSupplier sites) {
     StatedJob.Resolved trained = new FineTuningResolver(stated).resolve(sites, false);
     if (FineTuningDefaults.whyHeadIsTrained(stated).isPresent()
-        || !(stated.asksForSolvedHead() || stated.takes(NewDefault.SOLVED_HEAD))) {
+        || !(stated.asksForSolvedHead()
+            || stated.takes(stated.isPrivate() ? NewDefault.NOISY_HEAD : NewDefault.SOLVED_HEAD))) {
       return trained;
     }
     StatedJob.Resolved solved =
@@ -57,6 +71,7 @@ final class FineTuningResolver {
   private StatedJob.Resolved resolve(IntSupplier sites, boolean solvesHead) {
     StatedMarks.mark(job, key -> true);
     job.withObjectProperty("model").remove(List.of("from", "revision", "chat-format", "head"));
+    JobKeys.unset(job, SHARED_NOISE);
     replaceTokensByIds();
     TransformerConfig start =
         stated.startsFromWeights() && stated.takes(NewDefault.SETTINGS_OF_INITIAL_WEIGHTS)
@@ -79,12 +94,18 @@ final class FineTuningResolver {
     if (model.base().vision() != null) {
       requireNoStatedSize();
     }
+    if (solvesHead && stated.isPrivate()) {
+      defaults.fillUnderNoisyHead();
+    }
     defaults.fillModel(checkpoint.tokens());
     addModel(model, pooling);
     defaults.fillRounds(sites);
     defaults.fillTraining(solvesHead, checkpoint.classes());
     defaults.fillLast(JobKeys.job(job, stated.source()), checkpoint);
     fill("local.head", solvesHead ? "solved" : null, "default for a new head");
+    if (solvesHead && stated.isPrivate()) {
+      job.withObjectProperty("local").put("head", "noisy");
+    }
     JobSpec whole = JobKeys.job(job, stated.source());
     if (stated.takes(NewDefault.TRAINED_TOKENS)) {
       checkpoint.warnOfFrozenTokens((TransformerConfig) whole.modelConfig());
@@ -96,6 +117,7 @@ final class FineTuningResolver {
   /** The job must have the tensors of its initial weights, and prepare images as their job did. */
   private void fillFrom(TransformerConfig start) {
     String why = "as in model.initial-weights";
+
     if (job.at("/model/tuning/kind").asText("lora").equals(start.tuning().kind().toString())) {
       fill(
           "model.tuning.tokens",

@@ -32,6 +32,13 @@ public final class JobMethod {
           case BIAS_ONLY -> "tuning of the biases";
           case HEAD_ONLY -> "a frozen base";
         };
+    if (Exchanges.areNoisy(job)) {
+      return Optional.of(
+          tuning
+              + (Exchanges.areAllOf(job) ? "" : " under DP-SGD,")
+              + " with a head that is solved from noisy sums"
+              + (Exchanges.shareNoise(job) ? ", whose noise the sites share" : ""));
+    }
     String head =
         Exchanges.areIn(job)
             ? " with a head that is solved as on pooled data"
@@ -93,7 +100,10 @@ public final class JobMethod {
     if (stated.impliedHead() == LocalTraining.Head.TRAINED) {
       return obstacle.orElse(FineTuningDefaults.OWN_FUNCTIONS);
     } else if (!stated.states("model.from")) {
-      return obstacle.orElse("the job does not state local.head: solved");
+      return obstacle.orElse(
+          job.protectsRecords()
+              ? "privacy.protect is record, and the job does not state local.head: noisy"
+              : "the job does not state local.head: solved");
     }
     return obstacle
         .or(() -> FineTuningDefaults.whyHeadIsTrained(stated))

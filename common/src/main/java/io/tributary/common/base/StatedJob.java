@@ -150,7 +150,12 @@ public record StatedJob(
   }
 
   boolean asksForSolvedHead() {
-    return keys.at("/local/head").asText().equals(Exchanges.SOLVED);
+    return Set.of(Exchanges.SOLVED, Head.NOISY.toString())
+        .contains(keys.at("/local/head").asText());
+  }
+
+  boolean isPrivate() {
+    return keys.at("/privacy/protect").asText().equals("record");
   }
 
   /** Whether a user has chosen the job's server optimizer. A copy holds the default one too. */

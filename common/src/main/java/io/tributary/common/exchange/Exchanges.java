@@ -15,12 +15,30 @@ public final class Exchanges {
 
   /** Whether a job solves its head. */
   public static boolean areIn(JobSpec job) {
-    return job.local().head() == LocalTraining.Head.SOLVED;
+    return job.local().head() != null;
+  }
+
+  /** Whether it solves it under differential privacy. */
+  public static boolean areNoisy(JobSpec job) {
+    return job.local().head() == LocalTraining.Head.NOISY;
+  }
+
+  /** Whether each site adds only a part of that noise. */
+  public static boolean shareNoise(JobSpec job) {
+    return job.privacy() != null && job.privacy().sharedNoise() != null;
   }
 
   /** Whether each of a job's rounds is a solve, so that nothing is trained. */
   public static boolean areAllOf(JobSpec job) {
     return areIn(job) && job.model().tuning().kind() == TuningRules.Kind.HEAD_ONLY;
+  }
+
+  /**
+   * Returns how many models a job may evaluate: the first, one solved before round 1, and each
+   * round's.
+   */
+  public static int evaluations(JobSpec job) {
+    return job.rounds() + (areIn(job) && !areAllOf(job) ? 2 : 1);
   }
 
   /** Returns the job with a head that is trained. */

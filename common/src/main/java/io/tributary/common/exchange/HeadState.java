@@ -1,19 +1,15 @@
 package io.tributary.common.exchange;
 
-import io.tributary.common.algorithm.AggregationRefusedException;
 import io.tributary.common.head.HeadSolver;
 import io.tributary.common.head.HeadSums;
 import io.tributary.common.head.StoredFields;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.KebabCase;
-import io.tributary.common.store.FloatFile;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.nio.file.Path;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * head-only:      each round is a solve, which ends at once unless the data has changed
  * </pre>
  */
-public final class HeadState {
+public final class HeadState implements SolverState {
   private static final int FORMAT = 1;
 
   private final JobSpec job;
@@ -34,7 +30,7 @@ public final class HeadState {
   private int exchanges; // in all solves
   private int lastSequence; // of an exchange
 
-  /** How a solve has ended. */
+  /** How a solve has ended. One from noisy sums has a ridge of 0. */
   public record Solve(HeadSolver.Phase outcome, int exchanges, double ridge) {
     private static final String CONVERGED = "the head was solved in ";
 
@@ -52,14 +48,16 @@ public final class HeadState {
     public String sentence() {
       return switch (outcome) {
         case SOLVED ->
-            CONVERGED
-                + "%d exchanges, with a ridge of %s"
-                    .formatted(
-                        exchanges,
-                        BigDecimal.valueOf(ridge)
-                            .round(new MathContext(3))
-                            .stripTrailingZeros()
-                            .toPlainString());
+            ridge == 0
+                ? CONVERGED + exchanges + " exchanges of noisy sums"
+                : CONVERGED
+                    + "%d exchanges, with a ridge of %s"
+                        .formatted(
+                            exchanges,
+                            BigDecimal.valueOf(ridge)
+                                .round(new MathContext(3))
+                                .stripTrailingZeros()
+                                .toPlainString());
         case NO_BETTER -> "the head stays, because solving it again gave no better one";
         case LACKS_CLASSES -> "the head stays, because a site with much of a class was away";
         default ->
@@ -77,7 +75,8 @@ public final class HeadState {
     this.round = Exchanges.areAllOf(job) ? 1 : 0;
   }
 
-  private void store(StoredFields fields) throws IOException {
+  @Override
+  public void store(StoredFields fields) throws IOException {
     if (fields.count(FORMAT) != FORMAT) {
       throw new IOException("the state of the head's solver is of a newer version of Tributary");
     }
@@ -90,40 +89,14 @@ public final class HeadState {
   /** Returns the length of a job's state file, in floats. */
   public static long values(JobSpec job) {
 
-    AtomicLong count = new AtomicLong();
-    try {
-      new HeadState(job).store(values -> count.addAndGet(values.length));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    return count.get();
+    return new HeadState(job).length();
   }
 
   /** Reads a state file. There is none before the first exchange. */
   public static HeadState read(JobSpec job, Optional<Path> path) throws IOException {
     HeadState state = new HeadState(job);
-    if (path.isPresent()) {
-      try (FloatFile file = FloatFile.open(path.get())) {
-        AtomicLong at = new AtomicLong();
-        state.store(values -> file.read(at.getAndAdd(values.length), values, 0, values.length));
-      }
-    }
+    state.load(path);
     return state;
-  }
-
-  /** Writes a state file, and returns its {@link FloatFile#checksum}. */
-  public long write(Path path) throws IOException {
-    AtomicLong at = new AtomicLong();
-    AtomicLong checksum = new AtomicLong();
-    try (FloatFile file = FloatFile.create(path)) {
-      store(
-          values -> {
-            requireFinite(values);
-            checksum.addAndGet(FloatFile.checksum(at.get(), values, 0, values.length));
-            file.write(at.getAndAdd(values.length), values, 0, values.length);
-          });
-    }
-    return checksum.get();
   }
 
   /** Returns what follows the model of a sequence. After the last round, that is one too many. */
@@ -169,14 +142,7 @@ public final class HeadState {
       return offered;
     }
     float[] next = solver.next(offered, total.get());
-    requireFinite(next);
+    SolverState.requireFinite(next);
     return next;
-  }
-
-  private static void requireFinite(float[] values) {
-    if (FloatFile.firstNotFinite(values, 0, values.length) >= 0) {
-      throw new AggregationRefusedException(
-          "the sites' sums give no head, so a site has sent wrong numbers: state aggregation.max-share to train the head within bounds");
-    }
   }
 }

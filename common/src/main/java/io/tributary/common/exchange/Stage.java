@@ -1,16 +1,23 @@
 package io.tributary.common.exchange;
 
+import io.tributary.common.head.NoisyQuery;
 import io.tributary.common.wire.ProtocolException;
 import io.tributary.common.wire.v1.JobStage;
 import io.tributary.common.wire.v1.TaskOffer;
+import java.util.List;
 
 /**
  * What sites do in one round of the ledger.
  *
  * @param round of the job; 0 while the head is solved before the first
  * @param exchange of the current solve, from 1; 0 for training
+ * @param standardization of the vectors in a noisy exchange; else empty
  */
-public record Stage(Kind kind, int round, int exchange) {
+public record Stage(Kind kind, int round, int exchange, List<Float> standardization) {
+  public Stage(Kind kind, int round, int exchange) {
+    this(kind, round, exchange, List.of());
+  }
+
   /** The kinds of work. */
   public enum Kind {
     /** What every job without a solved head does. */
@@ -18,7 +25,10 @@ public record Stage(Kind kind, int round, int exchange) {
     /** Training with a frozen head. */
     TUNING,
     CENSUS,
-    GRADIENT
+    GRADIENT,
+    CENTRE,
+    SCALE,
+    BIAS
   }
 
   public static Stage training(int round) {
@@ -26,7 +36,16 @@ public record Stage(Kind kind, int round, int exchange) {
   }
 
   public boolean isExchange() {
-    return isCensus() || kind == Kind.GRADIENT;
+    return kind != Kind.TRAINING && kind != Kind.TUNING;
+  }
+
+  /** Returns what a noisy exchange asks. */
+  public NoisyQuery query() {
+    return NoisyQuery.valueOf(kind.name());
+  }
+
+  public Stage asking(NoisyQuery query, List<Float> centreAndScale) {
+    return new Stage(Kind.valueOf(query.name()), round, exchange, centreAndScale);
   }
 
   public boolean isCensus() {
@@ -35,20 +54,23 @@ public record Stage(Kind kind, int round, int exchange) {
 
   /** Reads an offer's stage. */
   public static Stage of(TaskOffer offer) {
-    if (!offer.hasStage()) {
-      return training(offer.getKey().getRound());
-    }
-    JobStage stage = offer.getStage();
+    return offer.hasStage() ? of(offer.getStage()) : training(offer.getKey().getRound());
+  }
+
+  public static Stage of(JobStage stage) {
     Kind kind =
         switch (stage.getKind()) {
           case KIND_TRAINING -> Kind.TRAINING;
           case KIND_TUNING -> Kind.TUNING;
           case KIND_CENSUS -> Kind.CENSUS;
           case KIND_GRADIENT -> Kind.GRADIENT;
+          case KIND_CENTRE -> Kind.CENTRE;
+          case KIND_SCALE -> Kind.SCALE;
+          case KIND_BIAS -> Kind.BIAS;
           case KIND_UNSPECIFIED, UNRECOGNIZED ->
               throw new ProtocolException("the stage of a task is unknown");
         };
-    return new Stage(kind, stage.getRound(), stage.getExchange());
+    return new Stage(kind, stage.getRound(), stage.getExchange(), stage.getStandardizationList());
   }
 
   public JobStage toProto() {
@@ -56,6 +78,7 @@ public record Stage(Kind kind, int round, int exchange) {
         .setKind(JobStage.Kind.valueOf("KIND_" + kind.name()))
         .setRound(round)
         .setExchange(exchange)
+        .addAllStandardization(standardization)
         .build();
   }
 }

@@ -65,4 +65,23 @@ final class Dense {
     add(sum, factor, other);
     return sum;
   }
+
+  /** Returns a vector with a 1 appended. */
+  static double[] extended(float[] vector) {
+    double[] extended = new double[vector.length + 1];
+    for (int i = 0; i < vector.length; i++) {
+      extended[i] = vector[i];
+    }
+    extended[vector.length] = 1;
+    return extended;
+  }
+
+  static double squares(double[] vector) {
+    return dot(vector, 0, vector);
+  }
+
+  /** Cuts a value to a bound on either side of zero. */
+  static double within(double value, double bound) {
+    return Math.max(-bound, Math.min(bound, value));
+  }
 }

@@ -57,4 +57,37 @@ public record HeadShape(Loss loss, int width, int outputs, boolean hasBias) {
       }
     }
   }
+
+  /** Turns logits into predictions in place, and returns their loss. */
+  double predict(double[] logits, float[] targets) {
+    double normalizer = loss == HeadShape.Loss.SOFTMAX ? logSumExp(logits) : 0;
+    double sum = 0;
+    for (int i = 0; i < logits.length; i++) {
+      double logit = logits[i];
+      switch (loss) {
+        case SOFTMAX -> {
+          sum += targets[i] * (normalizer - logit);
+          logits[i] = StrictMath.exp(logit - normalizer);
+        }
+        case LOGISTIC -> {
+          sum += logSumExp(0, logit) - targets[i] * logit;
+          logits[i] = 1 / (1 + StrictMath.exp(-logit));
+        }
+        case SQUARED -> sum += (logit - targets[i]) * (logit - targets[i]) / 2;
+      }
+    }
+    return sum;
+  }
+
+  private static double logSumExp(double... logits) {
+    double largest = logits[0];
+    for (double logit : logits) {
+      largest = Math.max(largest, logit);
+    }
+    double sum = 0;
+    for (double logit : logits) {
+      sum += StrictMath.exp(logit - largest);
+    }
+    return largest + StrictMath.log(sum);
+  }
 }

@@ -82,7 +82,7 @@ public final class HeadSums {
 
   /** Adds a training record. It has one target for each output, so a class is one-hot. */
   public void addTraining(float[] head, float[] vector, float[] targets, double weight) {
-    double[] extended = extended(vector);
+    double[] extended = Dense.extended(vector);
     records++;
     if (census) {
       squares += Dense.dot(vector, vector);
@@ -94,7 +94,7 @@ public final class HeadSums {
       return;
     }
     double[] answers = logits(head, extended);
-    loss += weight * predict(answers, targets);
+    loss += weight * shape.predict(answers, targets);
     for (int output = 0; output < answers.length; output++) {
       double answer = answers[output];
       double curvature = shape.loss() == HeadShape.Loss.SQUARED ? 1 : answer * (1 - answer);
@@ -108,59 +108,17 @@ public final class HeadSums {
   /** Adds a validation record, of which only the loss counts. */
   public void addValidation(float[] head, float[] vector, float[] targets, double weight) {
     validationRecords++;
-    validationLoss += weight * predict(logits(head, extended(vector)), targets);
-  }
-
-  private static double[] extended(float[] vector) {
-    double[] extended = new double[vector.length + 1];
-    for (int i = 0; i < vector.length; i++) {
-      extended[i] = vector[i];
-    }
-    extended[vector.length] = 1;
-    return extended;
+    validationLoss += weight * shape.predict(logits(head, Dense.extended(vector)), targets);
   }
 
   /** All records have one head. Widening it for each would take most of an exchange's time. */
   private double[] logits(float[] head, double[] extended) {
     if (widened.length == 0) {
-      widened = extended(head);
+      widened = Dense.extended(head);
     }
     double[] logits = new double[shape.outputs()];
     Arrays.setAll(logits, output -> Dense.dot(widened, shape.row(output), extended));
     return logits;
-  }
-
-  /** Turns logits into predictions in place, and returns their loss. */
-  private double predict(double[] logits, float[] targets) {
-    double normalizer = shape.loss() == HeadShape.Loss.SOFTMAX ? logSumExp(logits) : 0;
-    double sum = 0;
-    for (int i = 0; i < logits.length; i++) {
-      double logit = logits[i];
-      switch (shape.loss()) {
-        case SOFTMAX -> {
-          sum += targets[i] * (normalizer - logit);
-          logits[i] = StrictMath.exp(logit - normalizer);
-        }
-        case LOGISTIC -> {
-          sum += logSumExp(0, logit) - targets[i] * logit;
-          logits[i] = 1 / (1 + StrictMath.exp(-logit));
-        }
-        case SQUARED -> sum += (logit - targets[i]) * (logit - targets[i]) / 2;
-      }
-    }
-    return sum;
-  }
-
-  private static double logSumExp(double... logits) {
-    double largest = logits[0];
-    for (double logit : logits) {
-      largest = Math.max(largest, logit);
-    }
-    double sum = 0;
-    for (double logit : logits) {
-      sum += StrictMath.exp(logit - largest);
-    }
-    return largest + StrictMath.log(sum);
   }
 
   /** Multiplies the gradient, as a simulated attacker does. */

@@ -8,8 +8,10 @@ import io.tributary.common.store.FloatFile;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -114,6 +116,25 @@ public final class LastLayer {
       if (place >= 0 && place < piece.length) {
         piece[place] = head[i];
       }
+    }
+  }
+
+  /** Copies a file of parameters with changed coefficients, and returns the copy's checksum. */
+  public long rewrite(Path from, Path to, UnaryOperator<float[]> change) throws IOException {
+    try (FloatFile before = FloatFile.open(from);
+        FloatFile after = FloatFile.create(to)) {
+      float[] head = change.apply(read(before));
+      long values = before.sizeBytes() / Float.BYTES;
+      float[] piece = new float[FloatFile.PIECE_VALUES];
+      long checksum = 0;
+      for (long at = 0; at < values; at += piece.length) {
+        int count = (int) Math.min(piece.length, values - at);
+        before.read(at, piece, 0, count);
+        write(head, piece, (int) at);
+        after.write(at, piece, 0, count);
+        checksum += FloatFile.checksum(at, piece, 0, count);
+      }
+      return checksum;
     }
   }
 

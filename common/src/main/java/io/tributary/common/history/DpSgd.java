@@ -2,18 +2,26 @@ package io.tributary.common.history;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.config.Checks;
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.exchange.HeadNoise;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.internal.DraftedSettings;
 import io.tributary.common.privacy.Accountant;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * What a private job promises for all its planned rounds. Each site chooses its own noise for that.
  *
+ * @param epsilon that needs no trust in other sites
  * @param dataSettings the settings that may have come from the data
  * @param interruption null unless a restore stopped the job, and queued another in its place
+ * @param noisyHead true if its head was solved from noisy sums
+ * @param epsilonWithTrust null unless the sites shared their noise
+ * @param persons whether a record was a person at all sites; null if that is not known
+ * @param renyiCosts at each of the accountant's orders, if all sites have reported them
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record DpSgd(
@@ -21,7 +29,20 @@ public record DpSgd(
     double delta,
     int plannedRounds,
     List<String> dataSettings,
-    @Nullable Interruption interruption) {
+    @Nullable Interruption interruption,
+    @Nullable Boolean noisyHead,
+    @Nullable Double epsilonWithTrust,
+    @Nullable Boolean persons,
+    @Nullable List<Double> renyiCosts) {
+  public DpSgd(
+      double epsilon,
+      double delta,
+      int plannedRounds,
+      List<String> dataSettings,
+      @Nullable Interruption interruption) {
+    this(epsilon, delta, plannedRounds, dataSettings, interruption, null, null, null, null);
+  }
+
   /**
    * How far a job had come when its coordinator was lost.
    *
@@ -36,7 +57,17 @@ public record DpSgd(
   }
 
   public DpSgd {
-    PrivacyRules.requireBounds(epsilon, delta, "DP-SGD");
+    double stated = Objects.requireNonNullElse(epsilonWithTrust, epsilon);
+    PrivacyRules.requireBounds(stated, delta, "DP-SGD");
+    Checks.range("epsilon", epsilon, stated, Double.MAX_VALUE);
+    if (renyiCosts != null) {
+      Checks.range(
+          "the number of renyiCosts",
+          renyiCosts.size(),
+          Accountant.ORDERS.size(),
+          Accountant.ORDERS.size());
+      renyiCosts.forEach(cost -> Checks.range("renyiCosts", cost, 0, Double.MAX_VALUE));
+    }
     Checks.atLeast("plannedRounds", plannedRounds, 0);
     Checks.required("dataSettings", dataSettings);
     dataSettings = List.copyOf(dataSettings);
@@ -45,11 +76,37 @@ public record DpSgd(
   /** Returns the promise of a job that protects records. */
   public static DpSgd of(JobSpec job) {
     return new DpSgd(
-        job.privacy().epsilon(),
+        new HeadNoise(job).epsilonWithoutTrust(),
         job.privacy().delta(),
         job.rounds(),
         DraftedSettings.of(job),
+        null,
+        Exchanges.areNoisy(job) ? true : null,
+        Exchanges.shareNoise(job) ? job.privacy().epsilon() : null,
+        null,
         null);
+  }
+
+  /** Returns it with what the sites have reported. */
+  public DpSgd reported(@Nullable Boolean ofPersons, @Nullable List<Double> costs) {
+    return new DpSgd(
+        epsilon,
+        delta,
+        plannedRounds,
+        dataSettings,
+        interruption,
+        noisyHead,
+        epsilonWithTrust,
+        ofPersons,
+        costs);
+  }
+
+  String describe() {
+    return (noisyHead == null ? "DP-SGD with " : "noisy head with ")
+        + text(epsilon, delta)
+        + (epsilonWithTrust == null
+            ? ""
+            : " (epsilon " + epsilonWithTrust + " with trust in the shared noise)");
   }
 
   /**
@@ -61,6 +118,9 @@ public record DpSgd(
    * at least its former noise to meet the result.
    */
   public double epsilonLeftAfter(int releasedRounds) {
+    if (noisyHead != null) {
+      return 0; // its cost does not follow its rounds
+    }
     double share = Math.max(0, plannedRounds - releasedRounds) / (plannedRounds + 1.0);
     int best = Accountant.budgetOrder(epsilon, delta);
     double perOrder = Math.max(0, share * Accountant.capacity(epsilon, delta, best) / best);

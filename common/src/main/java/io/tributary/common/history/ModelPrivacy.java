@@ -3,11 +3,16 @@ package io.tributary.common.history;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.tributary.common.job.internal.DraftedSettings;
+import io.tributary.common.privacy.Accountant;
 import java.math.BigDecimal;
+import java.math.RoundingMode;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,31 +59,32 @@ public record ModelPrivacy(
   }
 
   /**
-   * Adds up epsilons and deltas. A tighter bound needs each site's noise, which only the site
-   * knows. Jobs at different sites add up too, because they may hold the same person.
+   * Adds up the jobs. Jobs at different sites add up too, because they may hold the same person.
    */
   private static ModelPrivacy composed(Origin origin, List<TrainingJob> jobs) {
-    BigDecimal epsilon = BigDecimal.ZERO;
-    BigDecimal delta = BigDecimal.ZERO;
+    List<DpSgd> counted = new ArrayList<>();
     Set<String> settings = new LinkedHashSet<>();
     DpSgd before = null;
     boolean restored = false;
     for (TrainingJob job : jobs) {
       DpSgd promise = Objects.requireNonNull(job.dpSgd());
       if (before == null || !before.covers(job.run(), promise)) {
-        epsilon = epsilon.add(BigDecimal.valueOf(promise.epsilon()));
-        delta = delta.add(BigDecimal.valueOf(promise.delta()));
+        counted.add(promise);
       } else {
         restored = true;
       }
       settings.addAll(promise.dataSettings());
       before = promise;
     }
+    BigDecimal epsilon = epsilonOf(counted);
+    BigDecimal delta = sum(counted, DpSgd::delta);
     String statement =
         "private: "
             + DpSgd.text(epsilon.doubleValue(), delta.doubleValue())
             + " for each record"
             + (jobs.size() > 1 ? ", over its " + jobs.size() + " jobs together." : ".")
+            + trust(counted, epsilon)
+            + unit(jobs)
             + (restored
                 ? " The job after a restore adds nothing, because it used what the stopped job had left. That holds if each site still had as many records."
                 : "")
@@ -87,6 +93,66 @@ public record ModelPrivacy(
                 : "")
             + DraftedSettings.caveat(settings).map(caveat -> " " + caveat).orElse("");
     return new ModelPrivacy(Status.PRIVATE, epsilon.doubleValue(), delta.doubleValue(), statement);
+  }
+
+  /** Jobs whose Rényi costs are known cost less together than the sum of their epsilons. */
+  private static BigDecimal epsilonOf(List<DpSgd> jobs) {
+    BigDecimal added = sum(jobs, DpSgd::epsilon);
+    List<DpSgd> known =
+        jobs.stream()
+            .filter(job -> job.renyiCosts() != null && job.interruption() == null)
+            .toList();
+    if (known.size() < 2) {
+      return added;
+    }
+    double together =
+        Accountant.epsilon(
+            order ->
+                known.stream()
+                    .mapToDouble(
+                        job ->
+                            Objects.requireNonNull(job.renyiCosts())
+                                .get(Accountant.ORDERS.indexOf(order)))
+                    .sum(),
+            sum(known, DpSgd::delta).doubleValue());
+    return added.min(
+        added
+            .subtract(sum(known, DpSgd::epsilon))
+            .add(
+                BigDecimal.valueOf(Math.min(together, added.doubleValue()))
+                    .setScale(2, RoundingMode.CEILING)));
+  }
+
+  private static BigDecimal sum(List<DpSgd> jobs, Function<DpSgd, Double> part) {
+    return jobs.stream()
+        .map(part)
+        .map(BigDecimal::valueOf)
+        .reduce(BigDecimal.ZERO, BigDecimal::add);
+  }
+
+  private static String trust(List<DpSgd> jobs, BigDecimal withoutTrust) {
+    return jobs.stream().allMatch(job -> job.epsilonWithTrust() == null)
+        ? ""
+        : " That needs no trust. With trust in secure aggregation and in the sites that shared their noise, epsilon is %s."
+            .formatted(
+                withoutTrust
+                    .min(
+                        sum(
+                            jobs,
+                            job ->
+                                Objects.requireNonNullElse(job.epsilonWithTrust(), job.epsilon())))
+                    .doubleValue());
+  }
+
+  private static String unit(List<TrainingJob> jobs) {
+    List<Optional<Boolean>> persons =
+        jobs.stream().map(job -> Optional.ofNullable(job.dpSgd()).map(DpSgd::persons)).toList();
+    if (persons.contains(Optional.of(false))) {
+      return " At some or all sites a record is one row, text or image, so a person with several is protected less.";
+    }
+    return persons.contains(Optional.<Boolean>empty())
+        ? " It is not known whether a record is a person or a row."
+        : " A record is a person.";
   }
 
   private static List<String> names(List<TrainingJob> jobs, TrainingJob.Noise noise) {

@@ -128,7 +128,7 @@ public record TrainingJob(
                 : count(rounds, "round"),
             sitesText(),
             dpSgd != null
-                ? "DP-SGD with " + DpSgd.text(dpSgd.epsilon(), dpSgd.delta())
+                ? dpSgd.describe()
                 : noise == Noise.NONE ? "no DP-SGD" : "privacy unknown",
             secureAggregation ? ", secure aggregation" : "",
             interruption()

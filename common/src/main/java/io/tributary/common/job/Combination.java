@@ -143,7 +143,7 @@ record Combination(
   }
 
   boolean allowsSolvedHead(DataRules data) {
-    return new HeadObstacles(model, data, round, update, aggregation, server, privacy, algorithm)
+    return new HeadObstacles(model, data, round, update, aggregation, server, algorithm)
         .first()
         .isEmpty();
   }

@@ -400,9 +400,20 @@ public record JobSpec(
             privacy,
             evaluate);
     combination.requireFit();
-    if (local.head() != null && (rounds == 0 || !combination.allowsSolvedHead(data))) {
+    boolean noisy = privacy != null && privacy.protect() == PrivacyRules.Protect.RECORD;
+    if (local.head() == LocalTraining.Head.NOISY && !noisy) {
+      local = Kinds.with(local, "head", LocalTraining.Head.SOLVED);
+    }
+    if (local.head() != null
+        && (rounds == 0
+            || (noisy && local.head() == LocalTraining.Head.SOLVED)
+            || !combination.allowsSolvedHead(data))) {
       // So a copy of a job that gets noise or bounds can never send exact sums.
       local = Kinds.with(local, "head", null);
+    }
+    if (noisy && privacy.sharedNoise() != null && local.head() == null) {
+      throw new IllegalArgumentException(
+          "privacy.shared-noise needs a new head on a pretrained model with local.head: noisy, since local steps cannot share their noise: leave it out");
     }
     if (algorithm != null && algorithm.name().needs(Need.PLAIN_MEAN)) {
       aggregation = aggregation.unbounded();

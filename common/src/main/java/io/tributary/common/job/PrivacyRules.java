@@ -25,9 +25,16 @@ import java.util.Objects;
  * @param delta below 1 / records of every site
  * @param masked whether the coordinator learns only the sum of the updates; absent if not
  * @param members the sites that open masked sums; default: all
+ * @param sharedNoise whether each site adds only a part of the noise of a head's masked sums;
+ *     absent if not
  */
 public record PrivacyRules(
-    Protect protect, Double epsilon, Double delta, Boolean masked, List<String> members) {
+    Protect protect,
+    Double epsilon,
+    Double delta,
+    Boolean masked,
+    List<String> members,
+    Boolean sharedNoise) {
   /** Of a committee, and of a masked sum. */
   public static final int FEWEST_MEMBERS = 3;
 
@@ -35,6 +42,12 @@ public record PrivacyRules(
   public static final int MOST_MEMBERS = 10;
 
   private static final long MASKED_MAX_WEIGHT = 65_536;
+
+  /** Without shared noise. */
+  public PrivacyRules(
+      Protect protect, Double epsilon, Double delta, Boolean masked, List<String> members) {
+    this(protect, epsilon, delta, masked, members, null);
+  }
 
   /** Without masks. */
   public PrivacyRules(Protect protect, Double epsilon, Double delta) {
@@ -56,6 +69,11 @@ public record PrivacyRules(
   public PrivacyRules {
     protect = protect == null ? Protect.NONE : protect;
     masked = Boolean.TRUE.equals(masked) ? masked : null;
+    sharedNoise = Boolean.TRUE.equals(sharedNoise) ? sharedNoise : null;
+    if (sharedNoise != null && (masked == null || protect != Protect.RECORD)) {
+      throw new IllegalArgumentException(
+          "privacy.shared-noise needs privacy.protect: record and privacy.masked: true: add them, or leave it out");
+    }
     if (masked == null) {
       Checks.absent("privacy.members", members, "privacy.masked true");
     } else if (members != null) {

@@ -16,7 +16,8 @@ public final class Accountant {
   /** Most noise that is tried. */
   public static final int MAX_NOISE = 10_000;
 
-  private static final List<Integer> ORDERS =
+  /** Reports and histories list costs by these, so they must not change. */
+  public static final List<Integer> ORDERS =
       IntStream.concat(
               IntStream.rangeClosed(2, 64),
               IntStream.of(72, 80, 96, 112, 128, 160, 192, 224, 256, 384, 512, 1024))

@@ -3,6 +3,7 @@ package io.tributary.common.privacy;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * The sum of one private step: each record's gradient is clipped to a length below 1, the sum is
@@ -11,7 +12,7 @@ import java.util.List;
  */
 public final class NoisySum {
   /** Leaves room for the rounding of doubles. */
-  private static final double LENGTH = 1 - 0x1p-20;
+  public static final double LENGTH = 1 - 0x1p-20;
 
   private final double[] sum;
   private final double kappa;
@@ -51,6 +52,11 @@ public final class NoisySum {
     return Double.isFinite(squares) ? LENGTH / (Math.sqrt(squares) + kappa) : 0;
   }
 
+  /** The same for a record that is clipped by its {@link #residualShare}. */
+  public double factor(double squares, double residualShare) {
+    return factor(squares / (residualShare * residualShare));
+  }
+
   /** The sum of the squares of some values. */
   public static double squares(float[] values, int from, int to) {
     // Four sums side by side: one would wait for each addition, and the order stays fixed.
@@ -73,17 +79,18 @@ public final class NoisySum {
 
   /** Clips and adds a record's gradient, which is a flat vector of the whole layout. */
   public void addRecord(Layout layout, float[] gradient) {
-    addRecord(layout, gradient, 1);
+    addRecord(layout, gradient, 1, 1);
   }
 
-  /** The same, with the clipped gradient multiplied by a weight of at most 1. */
-  public void addRecord(Layout layout, float[] gradient, double weight) {
+  /** The same with a {@link #residualShare}, and a weight of at most 1 after clipping. */
+  public void addRecord(Layout layout, float[] gradient, double weight, double residualShare) {
     List<TensorSpec> trained = layout.trainableTensors();
     double factor =
         factor(
             trained.stream()
                 .mapToDouble(tensor -> squares(gradient, (int) tensor.offset(), (int) tensor.end()))
-                .sum());
+                .sum(),
+            residualShare);
     int at = 0;
     for (TensorSpec tensor : trained) {
       add(at, weight * factor, gradient, (int) tensor.offset(), (int) tensor.end());
@@ -141,5 +148,25 @@ public final class NoisySum {
   /** A copy of the sum before its noise, for tests and audits; it must never leave. */
   public double[] exact() {
     return sum.clone();
+  }
+
+  /**
+   * Returns a sum with its noise. The caller has clipped each record's part of it to {@link
+   * #LENGTH}.
+   */
+  public static double[] withNoise(double[] clipped, double sigma, SecretStream noise) {
+    NoisySum noisy = new NoisySum(clipped.length, 0, sigma);
+    System.arraycopy(clipped, 0, noisy.sum, 0, clipped.length);
+    return IntStream.range(0, clipped.length).mapToDouble(at -> noisy.take(at, noise)).toArray();
+  }
+
+  /**
+   * Returns a record's residual as a share of the largest that its prediction allows, from its
+   * cross-entropy. Clipping by that largest one treats all labels alike. Clipping by its own would
+   * shrink a rare class most, and so lower every risk.
+   */
+  public static double residualShare(double loss) {
+    // It is never 0, so that a record which is answered perfectly takes as long as any.
+    return loss > 1e-6 ? Math.min(1, Math.expm1(loss)) : 1e-6;
   }
 }

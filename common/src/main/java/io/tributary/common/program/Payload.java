@@ -6,6 +6,8 @@ public enum Payload {
   /** An update by DP-SGD, which is charged to the site's budget. */
   NOISY_UPDATE,
   HEAD_SUMS,
+  /** Clipped sums with noise, which are charged too. */
+  NOISY_HEAD_SUMS,
   ANALYSIS_SUMS;
 
   public boolean isUpdate() {
@@ -14,11 +16,11 @@ public enum Payload {
 
   /** Whether its steps come on top of the job's rounds. */
   public boolean isExchange() {
-    return this == HEAD_SUMS;
+    return this == HEAD_SUMS || this == NOISY_HEAD_SUMS;
   }
 
   /** Whether the job's epsilon covers it. */
   public boolean hasNoise() {
-    return this == NOISY_UPDATE;
+    return this == NOISY_UPDATE || this == NOISY_HEAD_SUMS;
   }
 }

@@ -15,10 +15,13 @@ import org.jspecify.annotations.Nullable;
  * What a job does in its rounds. A program keeps nothing but its job. Its progress is in the
  * checkpoint, so a restart and a replay come to the same.
  */
-public sealed interface RoundProgram permits TrainingProgram, SolvingProgram, AnalysisProgram {
+public sealed interface RoundProgram
+    permits TrainingProgram, SolvingProgram, NoisyHeadProgram, AnalysisProgram {
   static RoundProgram of(JobSpec job) {
     if (job.analysis() != null) {
       return new AnalysisProgram(job);
+    } else if (Exchanges.areNoisy(job)) {
+      return new NoisyHeadProgram(job);
     }
     return Exchanges.areIn(job) ? new SolvingProgram(job) : new TrainingProgram(job);
   }
@@ -91,6 +94,11 @@ public sealed interface RoundProgram permits TrainingProgram, SolvingProgram, An
   /** Returns the most sites in any sum. */
   default int maxSites() {
     return job().round().cohort();
+  }
+
+  /** Returns the sums that solve a head, if the job has any. */
+  default Optional<Release> headSums() {
+    return releases().stream().filter(each -> each.payload().isExchange()).findFirst();
   }
 
   default Optional<Release> release(Payload payload) {

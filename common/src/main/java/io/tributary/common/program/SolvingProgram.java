@@ -10,7 +10,6 @@ import io.tributary.common.head.HeadSums;
 import io.tributary.common.head.LastLayer;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.SummedValues;
-import io.tributary.common.store.FloatFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -109,20 +108,8 @@ public record SolvingProgram(JobSpec job) implements RoundProgram {
             .total()
             .map(
                 sums -> HeadSums.read(layer.shape(), step.stage().isCensus(), format().join(sums)));
-    try (FloatFile before = FloatFile.open(from.model());
-        FloatFile after = FloatFile.create(model)) {
-      float[] head = solver.advance(step.sequence(), layer.read(before), total);
-      long values = before.sizeBytes() / Float.BYTES;
-      float[] piece = new float[FloatFile.PIECE_VALUES];
-      long checksum = 0;
-      for (long at = 0; at < values; at += piece.length) {
-        int count = (int) Math.min(piece.length, values - at);
-        before.read(at, piece, 0, count);
-        layer.write(head, piece, (int) at);
-        after.write(at, piece, 0, count);
-        checksum += FloatFile.checksum(at, piece, 0, count);
-      }
-      return new Written(checksum, solver.write(state));
-    }
+    long checksum =
+        layer.rewrite(from.model(), model, head -> solver.advance(step.sequence(), head, total));
+    return new Written(checksum, solver.write(state));
   }
 }

@@ -61,6 +61,9 @@ public record Caller(
   /** The same for a job with {@code local.head: solved}. */
   public static final String SOLVED_HEADS = "solved-heads/1";
 
+  /** The same for {@code local.head: noisy}. */
+  public static final String NOISY_HEADS = "noisy-heads/1";
+
   /** The same for a base model that reads images. */
   public static final String VISION = "vision/1";
 
@@ -123,6 +126,7 @@ public record Caller(
           QUANTIZED_BASES,
           HEADS,
           SOLVED_HEADS,
+          NOISY_HEADS,
           VISION,
           VISION_2,
           TRAINED_TOKENS,

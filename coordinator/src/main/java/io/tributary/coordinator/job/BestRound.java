@@ -27,9 +27,6 @@ import java.util.stream.Stream;
  * best.
  */
 public final class BestRound {
-  /** Stands where the scores of a private job would. */
-  public static final String PRIVATE =
-      "The loss is the only score of a private job. It has noise, most of all at small sites. For exact scores, run `tributary evaluate` on data of your own.";
 
   /** Begins each line of a remark that is a warning. */
   public static final String WARNING = "warning: ";
@@ -185,7 +182,7 @@ public final class BestRound {
   /** What people should know of a completed job's loss, a line for each point; null if nothing. */
   public String remark(boolean completed) {
     if (completed && job.protectsRecords() && !job.evaluatesOnTest()) {
-      return PRIVATE;
+      return PrivateResults.remark(job, Optional.ofNullable(latest));
     }
     if (latest != null && latest.heldOut().statistics() != null) {
       return latest.heldOut().statisticsText();

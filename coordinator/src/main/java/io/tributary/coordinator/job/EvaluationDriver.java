@@ -122,7 +122,8 @@ final class EvaluationDriver extends Phase {
               report.getExampleCount(),
               AnswerSums.of(report.getAnswerCountsList(), report.getAnswerSumsList())
                   .withRanks(report.getAnswerRanksList()),
-              Statistics.read(report.getStatisticsJson().toByteArray(), context.spec()));
+              Statistics.read(report.getStatisticsJson().toByteArray(), context.spec()),
+              report.hasPrivacy() && context.spec().protectsRecords() ? report.getPrivacy() : null);
       loss.answers().requirePossible(context.spec(), loss.exampleCount());
       event = new EvaluationEvent.Reported(context.now(), site, loss);
     } catch (IllegalArgumentException e) {

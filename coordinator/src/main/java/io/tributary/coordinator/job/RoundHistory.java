@@ -309,6 +309,7 @@ final class RoundHistory {
             .map(HeldOutLoss::statistics)
             .filter(Objects::nonNull)
             .reduce(Statistics::plus)
-            .orElse(null));
+            .orElse(null),
+        PrivateResults.of(context.spec(), reports, stated));
   }
 }

@@ -88,7 +88,12 @@ public final class RoundPlans {
                 ? recovered.map(Recovered::endedAttempts).orElse(0)
                 : 0);
     if (step.sites() instanceof RoundStep.Present present) {
-      cohort = Math.max(quorum, Math.min(Math.max(asked, history.sitesLately()), present.max()));
+      // Within a solve, only the first exchange after a site's loss waits for it.
+      int expected =
+          step.stage().exchange() > 1 && !step.stage().isCensus()
+              ? sitesOf(context.ledger(), context.job(), step.sequence() - 1).size()
+              : history.sitesLately();
+      cohort = Math.max(quorum, Math.min(Math.max(asked, expected), present.max()));
     } else if (step.sites() instanceof RoundStep.SameAs same) {
       cohort = chosen.orElseThrow().size();
       quorum = same.waits() ? cohort : 1;

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.Statistics;
 import io.tributary.common.job.TaskJobs;
+import io.tributary.common.scores.Interval;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -205,6 +206,7 @@ public record RoundRecord(
    * @param sites every site that was asked
    * @param scores on the union of all reports' examples, by exact sums and without bounds; absent
    *     without a loss, and for a model that has neither classes nor a number
+   * @param privacy of a private job; absent if a site of an older release has reported
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record HeldOut(
@@ -214,7 +216,20 @@ public record RoundRecord(
       String reason,
       List<SiteLoss> sites,
       Scores scores,
-      Statistics statistics) {
+      Statistics statistics,
+      Privacy privacy) {
+    /** For a job without privacy. */
+    public HeldOut(
+        Double loss,
+        double lossTotal,
+        long exampleCount,
+        String reason,
+        List<SiteLoss> sites,
+        Scores scores,
+        Statistics statistics) {
+      this(loss, lossTotal, exampleCount, reason, sites, scores, statistics, null);
+    }
+
     /** Earlier releases stored a bounded loss. The sites' reports beside it give the true one. */
     public HeldOut {
       double total = 0;
@@ -331,4 +346,17 @@ public record RoundRecord(
       return exampleCount;
     }
   }
+
+  /**
+   * What the sites of a private job report beside the loss. All but {@code persons} comes with the
+   * last model only.
+   *
+   * @param persons whether a record is a person at all of them
+   * @param metric {@code accuracy}, {@code capped-rmse} or {@code capped-loss}
+   * @param interval of the value, at 95 %; it includes the noise
+   * @param renyiCosts of the job, at each of the accountant's orders: the highest of any site
+   */
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  public record Privacy(
+      boolean persons, String metric, Double value, Interval interval, List<Double> renyiCosts) {}
 }

@@ -2,9 +2,11 @@ package io.tributary.coordinator.round;
 
 import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.algorithm.SiteBound;
+import io.tributary.common.config.Checks;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Statistics;
+import io.tributary.common.wire.v1.PrivateReport;
 import java.util.List;
 
 /**
@@ -16,9 +18,14 @@ import java.util.List;
  * @param exampleCount number of predictions, at least 1
  * @param answers what the model answered, if the site has said
  * @param statistics of a job that asks for them; else null
+ * @param privacy of a private job, unless the site is older; else null
  */
 public record HeldOutLoss(
-    double lossTotal, long exampleCount, AnswerSums answers, Statistics statistics) {
+    double lossTotal,
+    long exampleCount,
+    AnswerSums answers,
+    Statistics statistics,
+    PrivateReport privacy) {
   /**
    * A higher loss counts as this much, which keeps sums finite. A loss has the user's unit, so no
    * lower bound would do. Refused, it would leave the loss to whoever claims a low one.
@@ -37,7 +44,18 @@ public record HeldOutLoss(
     if (!(lossTotal >= 0)) {
       throw new IllegalArgumentException("loss_total is " + lossTotal + ": it must be at least 0");
     }
+    if (privacy != null) {
+      Checks.range("score_total", privacy.getScoreTotal(), -MAX_LOSS, MAX_LOSS);
+      Checks.range("score_noise", privacy.getScoreNoise(), 0, MAX_LOSS);
+      privacy.getRenyiCostsList().forEach(cost -> Checks.range("renyi_costs", cost, 0, MAX_LOSS));
+    }
     lossTotal = Math.min(lossTotal, MAX_LOSS * exampleCount);
+  }
+
+  /** For a job without privacy. */
+  public HeldOutLoss(
+      double lossTotal, long exampleCount, AnswerSums answers, Statistics statistics) {
+    this(lossTotal, exampleCount, answers, statistics, null);
   }
 
   /** A loss alone. */

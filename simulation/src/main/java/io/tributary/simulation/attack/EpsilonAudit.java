@@ -34,7 +34,7 @@ public final class EpsilonAudit {
   public static final int GUESSES = 100;
 
   /** Greatest delta at which the two epsilons are taken. */
-  private static final double MOST_DELTA = 1e-5;
+  static final double MOST_DELTA = 1e-5;
 
   /** The bound is wrong with at most this probability. */
   private static final double DOUBT = 0.05;
@@ -147,8 +147,8 @@ public final class EpsilonAudit {
                 ? overAll[canary]
                 : model.bySeed[canary] / Math.sqrt(Math.max(1, model.draws[canary])));
     double delta = Math.min(MOST_DELTA, job.privacy().delta());
-    int right = right(overAll);
-    int rightBySeed = right(model.bySeed);
+    int right = right(overAll, in);
+    int rightBySeed = right(model.bySeed, in);
     return new Result(
         sigma,
         rate,
@@ -176,7 +176,7 @@ public final class EpsilonAudit {
     return sum;
   }
 
-  private int right(double[] scores) {
+  static int right(double[] scores, boolean[] in) {
     int[] ranks = Trial.highest(scores, CANARIES).toArray();
     return IntStream.range(0, GUESSES / 2)
         .map(i -> (in[ranks[i]] ? 1 : 0) + (in[ranks[CANARIES - 1 - i]] ? 0 : 1))

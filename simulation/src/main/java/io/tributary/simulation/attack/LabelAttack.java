@@ -1,5 +1,6 @@
 package io.tributary.simulation.attack;
 
+import io.tributary.common.privacy.NoisySum;
 import io.tributary.training.table.TableEngine;
 import java.util.stream.DoubleStream;
 
@@ -32,7 +33,8 @@ public record LabelAttack() implements Attack {
         }
         double length =
             Math.sqrt(slope * (1 + DoubleStream.of(known.input(record)).map(x -> x * x).sum()));
-        kept += (recording.job().protectsRecords() ? 1 / (length + 1) : 1) / known.count();
+        double share = NoisySum.residualShare(-Math.log(answer[known.label(record)]));
+        kept += (recording.job().protectsRecords() ? 1 / (length / share + 1) : 1) / known.count();
       }
     }
     float[] bias = recording.moved(site, "output.bias");

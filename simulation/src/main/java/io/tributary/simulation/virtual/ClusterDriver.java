@@ -1,6 +1,7 @@
 package io.tributary.simulation.virtual;
 
 import io.tributary.client.SharedMemory;
+import io.tributary.client.internal.task.PrivateWork;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalPlan;
@@ -61,6 +62,9 @@ final class ClusterDriver implements RemoteSum {
   private boolean train;
   private long trainingNanos;
 
+  // Of one step of a private job. Sites that have missed evaluations ask for other noise.
+  private final Map<PrivateWork, Map<Integer, ClusterNode.Report>> noisy = new HashMap<>();
+
   /** Refuses what only one machine can simulate. */
   static void requireFit(SimulationOptions options) {
     Aggregator rule = options.job().aggregator();
@@ -80,10 +84,9 @@ final class ClusterDriver implements RemoteSum {
           "a cluster keeps no state for sites and only adds their updates: leave out algorithm, model.personal and the encodings int8 and top-k";
     } else if (options.data().objectionToCluster().isPresent()) {
       why = options.data().objectionToCluster().orElseThrow();
-    } else if (options.job().protectsRecords()) {
+    } else if (options.job().protectsRecords() && !Exchanges.areNoisy(options.job())) {
       why =
-          "a cluster trains a lost update again, and the secret noise of privacy.protect record"
-              + " would then differ: leave it out";
+          "a cluster takes privacy.protect record only with local.head: noisy, since other jobs choose each round's noise by the site's account: leave it out";
     } else if (options.masks() || options.liars().sites() > 0) {
       why =
           "a cluster plays neither secure aggregation nor attackers: leave out --masks (the model is the same)";
@@ -138,6 +141,29 @@ final class ClusterDriver implements RemoteSum {
     }
     return report(site, census ? ClusterNode.CENSUS : ClusterNode.GRADIENT, false, task.weights())
         .sums();
+  }
+
+  /** Noisy results come back whole, since one that an executor lost could not be made again. */
+  double[] privately(SiteName site, PrivateWork work, float[] weights) {
+    int number = Collections.binarySearch(names, site);
+    PrivateWork ofAll = work.trains() ? new PrivateWork(work.sequence(), work.stage(), 0, 0) : work;
+    noisy.keySet().removeIf(older -> older.sequence() != work.sequence());
+    Map<Integer, ClusterNode.Report> known = noisy.computeIfAbsent(ofAll, any -> new HashMap<>());
+    if (!known.containsKey(number)) {
+      try {
+        begin(work.sequence(), work.trains(), ClusterPrivacy.pack(ofAll, weights));
+        reports.putAll(known);
+        work(open);
+        known.putAll(reports);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+    ClusterNode.Report report = known.remove(number);
+    if (report.refusal() != null) {
+      throw new TaskRefusedException(report.refusal());
+    }
+    return Arrays.stream(report.sums()).mapToDouble(Double::longBitsToDouble).toArray();
   }
 
   private ClusterNode.Report report(SiteName site, int ofRound, boolean training, float[] weights) {

@@ -180,7 +180,13 @@ public final class ClusterNode implements Cluster.Node {
     byte[] kept = {};
     Report report;
     try {
-      if (train) {
+      if (job.protectsRecords()) {
+        long[] bits =
+            Arrays.stream(ClusterPrivacy.run(job, names.get(site), trainer, weights, control))
+                .mapToLong(Double::doubleToLongBits)
+                .toArray();
+        report = new Report(site, System.nanoTime() - began, null, null, 0, null, null, bits);
+      } else if (train) {
         LocalUpdate update =
             trainer.train(
                 new TrainingTask(

@@ -12,6 +12,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
+import io.tributary.common.exchange.PrivateOutlook;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.internal.ShownState;
@@ -194,6 +195,8 @@ public final class Simulation {
         coverage.add(record);
       }
       plans.forEach((site, plan) -> coverage.addSite(site.value(), plan.exampleCount()));
+      PrivateOutlook.warning(job, plans.values().stream().map(LocalPlan::exampleCount).toList())
+          .ifPresent(audience::cannotLearn);
       coverage.planned().ifPresent(audience::willRead);
       audience.started(
           sites.size(),
@@ -281,7 +284,7 @@ public final class Simulation {
                   options.masks()
                       ? Optional.of(new SiteCertificates(receipts.root()))
                       : Optional.empty(),
-                  driver.map(RemoteSum.class::cast),
+                  driver.filter(any -> !job.protectsRecords()).map(RemoteSum.class::cast),
                   testData(workers, custom),
                   custom.map(FoldHook.class::cast)));
       fleet[0] =

@@ -8,6 +8,9 @@ public interface SimulationListener {
   /** Hears how much of the data the job will read, before {@link #started}. */
   default void willRead(String sentence) {}
 
+  /** Hears that a private job has too few records, before it starts. */
+  default void cannotLearn(String why) {}
+
   /**
    * Sites are made and the run begins, or goes on.
    *

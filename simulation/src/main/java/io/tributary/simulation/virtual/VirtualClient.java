@@ -9,6 +9,8 @@ import io.tributary.client.SiteSetup;
 import io.tributary.client.SiteTraining;
 import io.tributary.client.TaskExecutor;
 import io.tributary.client.data.TableColumns;
+import io.tributary.client.internal.task.PrivateWork;
+import io.tributary.client.internal.terms.PrivateTerms;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalPlan;
@@ -20,6 +22,7 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.TrainingTask;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.NoisySchedule;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.store.CrashPoint;
@@ -28,6 +31,7 @@ import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireConnection;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.WireListener;
+import io.tributary.training.RecordModel;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;
@@ -61,6 +65,8 @@ final class VirtualClient implements LocalTrainer {
               "least-cell",
               1,
               "pooled-cells",
+              true,
+              "shared-noise",
               true,
               "unmasked-histograms",
               true));
@@ -99,16 +105,42 @@ final class VirtualClient implements LocalTrainer {
   @Override
   public PrivateData records(JobSpec job) {
     PrivateData data = site.trainer().apply(null).records(job);
-    return new PrivateData(
-        data.records(),
-        data.missingColumns(),
-        List::of,
-        (weights, work) ->
-            fleet.workers.train(
-                engine -> {
-                  site.trainer().apply(engine).records(job).model().with(weights, work);
-                  return null;
-                }));
+    return new PrivateData(data.records(), data.missingColumns(), List::of, new PrivateModel(job));
+  }
+
+  /** Computes on a worker's engine, or on the cluster. */
+  private final class PrivateModel implements PrivateWork.Delegate {
+    private final JobSpec job;
+
+    PrivateModel(JobSpec job) {
+      this.job = job;
+    }
+
+    @Override
+    public void with(float[] weights, Consumer<RecordModel> work) {
+      fleet.workers.train(
+          engine -> {
+            site.trainer().apply(engine).records(job).model().with(weights, work);
+            return null;
+          });
+    }
+
+    @Override
+    public double[] run(
+        PrivateWork work, PrivateTerms terms, float[] weights, TaskControl control) {
+      TaskControl told = control;
+      if (work.stage() != null && !work.trains()) {
+        told =
+            encoding(
+                new EvaluationTask(job, work.sequence(), weights),
+                NoisySchedule.of(job).encodes(work.sequence()),
+                control);
+        told.progress(0, 0);
+      }
+      return fleet.cluster.isPresent()
+          ? fleet.cluster.get().privately(name, work, weights)
+          : work.runHere(terms, weights, told);
+    }
   }
 
   @Override

@@ -72,7 +72,10 @@ final class VirtualFleet {
     this.coordinator = coordinator;
     this.updateBytes = job.updateBytes();
     this.records =
-        plans.values().stream().mapToLong(plan -> plan.exampleCount() + heldOutRecords(plan)).sum();
+        plans.values().stream()
+            .mapToLong(
+                plan -> plan.exampleCount() + (job.protectsRecords() ? 0 : heldOutRecords(plan)))
+            .sum();
     this.liars = options.liars();
     this.fate =
         new DropoutModel(

@@ -158,7 +158,7 @@ record ModelCard(
                         : "")
                     : scored.sites() == 0
                         ? " Epsilon does not cover that test set."
-                        : " The loss has noise.")
+                        : " They have noise, and each record's loss is capped.")
         + scored.scores().entrySet().stream()
             .map(score -> "| " + escaped(score.getKey()) + " | " + rounded(score.getValue()) + " |")
             .collect(Collectors.joining("\n"));

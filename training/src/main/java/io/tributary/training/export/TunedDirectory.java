@@ -1,13 +1,17 @@
 package io.tributary.training.export;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
 import io.tributary.common.model.VisionRules;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Json;
 import io.tributary.common.store.NewTarget;
+import io.tributary.common.tensor.Layout;
+import io.tributary.common.tensor.TensorSpec;
 import io.tributary.training.chat.ChatExport;
 import io.tributary.training.export.internal.tensors.ExportTensor;
 import io.tributary.training.export.internal.tensors.PooledExports;
@@ -43,7 +47,10 @@ record TunedDirectory(
       List.of("id2label", "label2id", "num_labels", "_num_labels", "problem_type");
 
   TunedDirectory {
-    if (asAdapter && config.tuning().kind() != TuningRules.Kind.LORA) {
+    if (asAdapter
+        && config.tuning().kind() != TuningRules.Kind.LORA
+        && (config.tuning().kind() != TuningRules.Kind.HEAD_ONLY
+            || config.head().languageModel())) {
       throw UserErrorException.usage(
           "model.tuning.kind is "
               + config.tuning().kind()
@@ -58,7 +65,10 @@ record TunedDirectory(
 
   @Override
   public void write(float[] weights, Map<String, String> metadata, Path out) throws IOException {
-    if (config.base().architecture() != null) {
+    if (asAdapter && config.tuning().kind() == TuningRules.Kind.HEAD_ONLY) {
+      writeWithZeroAdapters(weights, metadata, out);
+      return;
+    } else if (config.base().architecture() != null) {
       NewTarget.directory(out, directory -> ArchitectureDirectory.write(this, weights, directory));
       return;
     }
@@ -83,6 +93,42 @@ record TunedDirectory(
                 file -> SafetensorsOutput.write(file, written, type));
           });
     }
+  }
+
+  /** PEFT loads a head only beside adapters. */
+  private void writeWithZeroAdapters(float[] weights, Map<String, String> metadata, Path out)
+      throws IOException {
+    TuningRules lora =
+        Kinds.create(
+            TuningRules.class,
+            Map.of(
+                "kind",
+                TuningRules.Kind.LORA,
+                "rank",
+                8,
+                "targets",
+                TuningRules.BLOCK_LAYERS,
+                "freeze-a",
+                true));
+    TransformerConfig adapted =
+        Kinds.with(
+            config, "tuning", Kinds.with(lora, "quantization", config.tuning().quantization()));
+    Layout layout = adapted.layout();
+    float[] all = new float[layout.parameterCount()];
+    new InitialWeights(layout, 0).next(all, all.length);
+    for (TensorSpec tensor : config.layout().tensors()) {
+      TensorSpec place =
+          layout
+              .find(tensor.name())
+              .orElseThrow(
+                  () ->
+                      UserErrorException.usage(
+                          "a PEFT adapter of this model cannot hold "
+                              + tensor.name()
+                              + ": export as safetensors"));
+      System.arraycopy(weights, (int) tensor.offset(), all, (int) place.offset(), tensor.size());
+    }
+    new TunedDirectory(adapted, classes, type, true).write(all, metadata, out);
   }
 
   private Optional<PoolingLayer> pooling(Checkpoint base) {

@@ -34,6 +34,8 @@ public final class PackedRecords {
   private final KeptActivations kept;
   private final List<float[]> gradients = new ArrayList<>();
   private MicroBatch waiting;
+  private double[] losses = {};
+  private int given;
 
   PackedRecords(
       Workspace space,
@@ -102,7 +104,14 @@ public final class PackedRecords {
       space.owners = List.of();
       space.parameters.release();
     }
-    gradients.subList(0, micro.examples.size()).forEach(each);
+    for (given = 0; given < micro.examples.size(); given++) {
+      each.accept(gradients.get(given));
+    }
+  }
+
+  /** Returns the summed loss of the record whose gradient is being given. */
+  public double loss() {
+    return losses[given];
   }
 
   private void compute(MicroBatch micro) {
@@ -112,11 +121,12 @@ public final class PackedRecords {
     List<Owner> ofAnswers = new ArrayList<>();
     List<Owner> ofTokens = new ArrayList<>();
     int answers = 0;
+    losses = new double[micro.examples.size()];
     for (Sequence sequence : micro.sequences) {
       Example example = micro.examples.get(sequence.index());
       float[] gradient = cleared(sequence.index());
       int count = example.slots().length;
-      double unusedLoss =
+      losses[sequence.index()] =
           head.loss(
               logits.rows(answers, count),
               example.batch(),

@@ -153,8 +153,13 @@ public final class FrozenHead implements LanguageModelEngine {
   public void addClipped(float[] head, TokenBatch one, double weight, NoisySum sum) {
     float[][] x = vectors(one);
     float[] slope = new float[classes];
-    double unusedLoss = features.loss(logits(head, x), one, slope);
-    sum.addDense(0, bias, weight * sum.factor(NoisySum.denseSquares(x[0], slope)), x[0], slope);
+    double loss = features.loss(logits(head, x), one, slope);
+    sum.addDense(
+        0,
+        bias,
+        weight * sum.factor(NoisySum.denseSquares(x[0], slope), NoisySum.residualShare(loss)),
+        x[0],
+        slope);
   }
 
   @Override

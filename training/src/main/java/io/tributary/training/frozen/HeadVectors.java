@@ -1,5 +1,6 @@
 package io.tributary.training.frozen;
 
+import io.tributary.common.head.HeadRecord;
 import io.tributary.common.head.HeadShape;
 import io.tributary.common.head.HeadSums;
 import io.tributary.common.head.LastLayer;
@@ -135,6 +136,18 @@ public final class HeadVectors implements AutoCloseable {
               sums.add(head, vector, targets(batch, slot), weights.ofLoss(batch.target(slot))));
       progress.accept(Math.min(examples.count(), first + BATCH));
     }
+  }
+
+  /** Returns what the head reads of a batch of one, whose vectors depend on no other record. */
+  public HeadRecord inputs(TokenBatch one, double weight) {
+    HeadRecord record = new HeadRecord(new ArrayList<>(), new ArrayList<>(), 1, weight);
+    vectors(
+        one,
+        (vector, slot) -> {
+          record.vectors().add(vector);
+          record.targets().add(targets(one, slot));
+        });
+    return record;
   }
 
   private float[] targets(TokenBatch batch, int slot) {

@@ -172,8 +172,16 @@ public final class TableEngine implements AutoCloseable {
 
       @Override
       public void addGradient(int row, RandomGenerator random, NoisySum sum) {
-        boolean usable = !Double.isNaN(forward(row, random));
-        network.addClipped(usable ? byClass.afterClipping((int) one[0][labelAt]) : 0, sum);
+        double loss = forward(row, random);
+        network.addClipped(
+            Double.isNaN(loss) ? 0 : byClass.afterClipping((int) one[0][labelAt]),
+            classes == null ? 1 : NoisySum.residualShare(loss),
+            sum);
+      }
+
+      @Override
+      public double lastAccuracy() {
+        return AnswerSums.mostProbable(answer) == (int) one[0][labelAt] ? 1 : 0;
       }
 
       @Override
@@ -189,7 +197,7 @@ public final class TableEngine implements AutoCloseable {
           network.dropBy(null);
           double unusedLoss = meanLoss(network, one, 1, ClassWeights.NONE);
           if (trains) {
-            network.addClipped(0, new NoisySum(config.layout().trainableCount(), 1, 1));
+            network.addClipped(0, 1, new NoisySum(config.layout().trainableCount(), 1, 1));
           }
         }
       }

@@ -141,7 +141,7 @@ final class TableNetwork {
    * Clips and adds the gradient of the last forward pass, which was of one row; the weight is at
    * most 1.
    */
-  void addClipped(double weight, NoisySum into) {
+  void addClipped(double weight, double residualShare, NoisySum into) {
     double squares = 0;
     int lowest = stages.size();
     do {
@@ -149,7 +149,7 @@ final class TableNetwork {
       squares +=
           stage.backwardOfOne(stage.first == 0 ? null : stages.get(lowest - 1).dy, endOf(lowest));
     } while (stages.get(lowest).first > 0);
-    double factor = weight * into.factor(squares);
+    double factor = weight * into.factor(squares, residualShare);
     for (int i = lowest; i < stages.size(); i++) {
       stages.get(i).addOne(factor, into, endOf(i));
     }

@@ -10,16 +10,21 @@ public final class HeadSumsReview {
   private HeadSumsReview() {}
 
   public static List<String> sentences(JobSpec job, Release sums) {
+    boolean noisy = sums.payload().hasNoise();
     return List.of(
         String.format(
             Locale.ROOT,
-            "To solve the model's last layer, exact sums leave in each of up to %,d exchanges, with up to %,d bytes each. They are the number of records of each class, sums of the model's vectors of the records (their mean, spread, gradient and curvature), and those losses that this site's policy lets leave.",
+            noisy
+                ? "To solve the model's last layer, noisy sums leave in each of %,d exchanges, with up to %,d bytes each. They are the counts of the classes, the mean and spread of the model's vectors of the records, gradients and errors."
+                : "To solve the model's last layer, exact sums leave in each of up to %,d exchanges, with up to %,d bytes each. They are the number of records of each class, sums of the model's vectors of the records (their mean, spread, gradient and curvature), and those losses that this site's policy lets leave.",
             sums.maxCount(),
             sums.maxBytes()),
         job.masksUpdates()
             ? "With secure aggregation, a coordinator that follows the protocol sees only the totals of at least %s sites."
                 .formatted(job.round().quorum())
             : "The coordinator sees this site's own sums: there is no secure aggregation.",
-        "The sums have no noise. They show the vector of a record that is alone in its class, and can reveal others. A vector can betray its text or image.");
+        noisy
+            ? "This site clips each record's part of them, whatever the coordinator sends, and the job's epsilon covers them."
+            : "The sums have no noise. They show the vector of a record that is alone in its class, and can reveal others. A vector can betray its text or image.");
   }
 }

@@ -4,6 +4,7 @@ import io.tributary.client.SitePolicy;
 import io.tributary.client.internal.analysis.AnalysisPolicy;
 import io.tributary.common.algorithm.QFedAvg;
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Statistics;
 import io.tributary.common.job.TaskJobs;
@@ -178,6 +179,10 @@ public final class PolicyChecks {
 
   /** Why this site's update would be hidden among too few, if so. */
   public static Optional<String> objectionToSum(SitePolicy policy, JobSpec job) {
+    if (Exchanges.shareNoise(job) && !Boolean.TRUE.equals(policy.sharedNoise())) {
+      return Optional.of(
+          "privacy.shared-noise relies on other sites, and this site takes it only with policy.shared-noise: true and policy.trusted-sites");
+    }
     return policy.leastSum() == null
             || job.rounds() == 0
             || (job.masksUpdates() && job.round().quorum() >= policy.leastSum())

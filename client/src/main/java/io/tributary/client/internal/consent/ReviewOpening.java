@@ -5,10 +5,10 @@ import io.tributary.client.UpdateExplanation;
 import io.tributary.client.internal.analysis.AnalysisHistory;
 import io.tributary.client.internal.terms.MetricNames;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.exchange.HeadNoise;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.DraftedSettings;
 import io.tributary.common.page.Sheet;
-import io.tributary.common.program.Payload;
 import io.tributary.common.program.Release;
 import io.tributary.common.program.RoundProgram;
 import java.util.ArrayList;
@@ -71,7 +71,7 @@ public final class ReviewOpening {
       sentences.addAll(
           switch (release.payload()) {
             case UPDATE, NOISY_UPDATE -> ofUpdates(job, leaving);
-            case HEAD_SUMS -> HeadSumsReview.sentences(job, release);
+            case HEAD_SUMS, NOISY_HEAD_SUMS -> HeadSumsReview.sentences(job, release);
             case ANALYSIS_SUMS -> ofAnalysis(job);
           });
     }
@@ -91,6 +91,7 @@ public final class ReviewOpening {
                 .formatted(
                     Sheet.number(job.privacy().epsilon()),
                     PrivacyAccount.shown(job.privacy().delta())));
+        new HeadNoise(job).trust().ifPresent(sentences::add);
         DraftedSettings.caveat(DraftedSettings.of(job)).ifPresent(sentences::add);
       }
       sentences.add(
@@ -145,12 +146,13 @@ public final class ReviewOpening {
   /** The sums of a solved head in a few words; null if the job has none. */
   public static @Nullable String headSums(JobSpec job) {
     return RoundProgram.of(job)
-        .release(Payload.HEAD_SUMS)
+        .headSums()
         .map(
             sums ->
                 String.format(
                     Locale.ROOT,
-                    "exact counts of the classes and sums of the records' vectors, in up to %,d exchanges of up to %,d bytes",
+                    "%s counts of the classes and sums of the records' vectors, in up to %,d exchanges of up to %,d bytes",
+                    sums.payload().hasNoise() ? "noisy" : "exact",
                     sums.maxCount(),
                     sums.maxBytes()))
         .orElse(null);
@@ -162,7 +164,9 @@ public final class ReviewOpening {
     }
     return "For each evaluation, the coordinator sees the size of this site's validation set and the loss on it"
         + (job.protectsRecords()
-            ? ", the loss with noise."
+            ? ", the loss with noise. It also sees whether a record is a person, and at the end "
+                + (leaving.withheld().isEmpty() ? "one noisy score and " : "")
+                + "the job's privacy cost here."
             : leaving.withheld().isEmpty()
                 ? ". Where the model has scores, it also sees counts or sums of labels and predictions."
                 : ".");

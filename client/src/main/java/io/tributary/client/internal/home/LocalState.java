@@ -37,6 +37,7 @@ import org.slf4j.LoggerFactory;
 public final class LocalState {
   private static final Logger LOG = LoggerFactory.getLogger(LocalState.class);
   private static final String NEXT = ".next";
+  private static final String CLASS_COUNTS = "class-counts";
   private static final String LATE = ".late";
   private static final Pattern NAME = Pattern.compile("([0-9]{1,9})(\\.next|\\.late)");
 
@@ -144,6 +145,30 @@ public final class LocalState {
         ? Optional.ofNullable(before(round + 1, job).own())
             .map(own -> job.ownLayout().withTrainableValues(weights, own))
         : Optional.empty();
+  }
+
+  /** Keeps the noisy counts of a private head's census. */
+  public synchronized void keepClassCounts(double[] counts) throws IOException {
+    ByteBuffer bytes = ByteBuffer.allocate(counts.length * Double.BYTES);
+    bytes.asDoubleBuffer().put(counts);
+    DurableFiles.createOwnerOnlyDirectories(directory);
+    DurableFiles.writeOwnerOnly(directory.resolve(CLASS_COUNTS), Outbox.sealed(bytes.array()));
+  }
+
+  /** Returns them, unless they are missing or damaged. They only weigh the site's sums. */
+  public synchronized Optional<double[]> classCounts(int classes) throws IOException {
+    Path file = directory.resolve(CLASS_COUNTS);
+    if (Files.notExists(file)) {
+      return Optional.empty();
+    }
+    try {
+      double[] counts = new double[classes];
+      ByteBuffer.wrap(Outbox.unsealed(Files.readAllBytes(file))).asDoubleBuffer().get(counts);
+      return Optional.of(counts);
+    } catch (Outbox.DamagedException e) {
+      LOG.warn("{} is damaged, so this site weighs its classes evenly", file);
+      return Optional.empty();
+    }
   }
 
   /** The job is over. */

@@ -69,6 +69,9 @@ public record SiteHome(Path models, Path outbox, Path receipts, Path log) {
    */
   private static final String LAYOUT_4 = "tributary-site-4\n";
 
+  /** Its privacy account has scores, or the plans of noisy heads. */
+  private static final String LAYOUT_5 = "tributary-site-5\n";
+
   /** Had no account; it is upgraded. */
   private static final String OLDER_LAYOUT = "tributary-site-2\n";
 
@@ -98,10 +101,18 @@ public record SiteHome(Path models, Path outbox, Path receipts, Path log) {
 
   /** Raises the layout of an opened home, before anything is stored that layout 3 does not know. */
   public static void requireLayout4(Path home) {
+    raiseLayout(home, LAYOUT_4);
+  }
+
+  /** The same for what layout 4 does not know. */
+  public static void requireLayout5(Path home) {
+    raiseLayout(home, LAYOUT_5);
+  }
+
+  private static void raiseLayout(Path home, String layout) {
     try {
-      if (!Files.readString(home.resolve(LAYOUT)).equals(LAYOUT_4)) {
-        DurableFiles.writeOwnerOnly(
-            home.resolve(LAYOUT), LAYOUT_4.getBytes(StandardCharsets.UTF_8));
+      if (Files.readString(home.resolve(LAYOUT)).compareTo(layout) < 0) {
+        DurableFiles.writeOwnerOnly(home.resolve(LAYOUT), layout.getBytes(StandardCharsets.UTF_8));
       }
     } catch (IOException e) {
       throw unusable("home " + home + " cannot be prepared", e);
@@ -328,12 +339,12 @@ public record SiteHome(Path models, Path outbox, Path receipts, Path log) {
               + " is the site's home, delete this one file and start again: it is made anew, and"
               + " the waiting update, receipts and logs stay as they are. Nothing was changed");
     }
-    if (found.length() > LAYOUT_VERSION.length() || found.compareTo(LAYOUT_4) > 0) {
+    if (found.length() > LAYOUT_VERSION.length() || found.compareTo(LAYOUT_5) > 0) {
       throw new UserErrorException(
           Kind.REFUSED,
           "home %s has layout %s, newer than this program's %s: use the newer program that wrote it. Nothing was changed"
-              .formatted(home, found.strip(), LAYOUT_4.strip()));
-    } else if (!found.equals(LAYOUT_VERSION) && !found.equals(LAYOUT_4)) {
+              .formatted(home, found.strip(), LAYOUT_5.strip()));
+    } else if (found.compareTo(LAYOUT_VERSION) < 0) {
       throw new UserErrorException(
           Kind.REFUSED,
           ("home %s has layout %s but this program writes %s: choose another directory for home;"

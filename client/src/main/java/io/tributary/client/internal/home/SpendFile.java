@@ -7,6 +7,8 @@ import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.NoisySchedule;
+import io.tributary.common.privacy.Accountant;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.wire.Digest;
@@ -67,7 +69,8 @@ public final class SpendFile {
       Integer records,
       Long sum,
       Integer rounds,
-      Double judgeSigma) {
+      Double judgeSigma,
+      Score score) {
     public static final String TRAIN = "train";
     public static final String JUDGE = "judge";
     public static final String MISSING = "missing";
@@ -87,7 +90,27 @@ public final class SpendFile {
           records,
           sum,
           rounds,
-          judgeSigma);
+          judgeSigma,
+          score);
+    }
+
+    public Line with(Score other) {
+      return new Line(
+          kind,
+          run,
+          at,
+          previous,
+          round,
+          sigma,
+          rate,
+          steps,
+          update,
+          model,
+          records,
+          sum,
+          rounds,
+          judgeSigma,
+          other);
     }
 
     public static Line train(TaskId task, double sigma, double rate, int steps, Digest update) {
@@ -101,6 +124,7 @@ public final class SpendFile {
           rate,
           steps,
           update.hex(),
+          null,
           null,
           null,
           null,
@@ -123,6 +147,7 @@ public final class SpendFile {
           records,
           sum,
           null,
+          null,
           null);
     }
 
@@ -142,9 +167,24 @@ public final class SpendFile {
           null,
           null,
           rounds,
-          judgeSigma);
+          judgeSigma,
+          null);
     }
   }
+
+  /**
+   * An evaluation's noisy score. With a sigma of 0 there is none, and its cost is saved for a later
+   * one.
+   */
+  public record Score(double sigma, long sum) {}
+
+  /**
+   * The exchanges of a noisy head.
+   *
+   * @param sigma the noise that protects a record in one unit
+   * @param ownSigma what the site adds of it; less if sites share their noise
+   */
+  public record Sums(NoisySchedule schedule, double sigma, double ownSigma) {}
 
   /**
    * What a run was planned with at its first task.
@@ -156,6 +196,7 @@ public final class SpendFile {
    * @param heardMillis when it last offered a task, to a day; 0 once it is over
    * @param dataset null for the default one
    * @param source where that data set lay; null at a site that had no named ones
+   * @param sums null without a noisy head
    */
   public record Plan(
       String job,
@@ -168,7 +209,31 @@ public final class SpendFile {
       boolean whole,
       long heardMillis,
       String dataset,
-      String source) {
+      String source,
+      Sums sums) {
+    /** Returns the number of its rounds and exchanges. */
+    public int length() {
+      return sums == null ? rounds : sums.schedule().length();
+    }
+
+    public int evaluations() {
+      return sums == null ? rounds + 1 : sums.schedule().evaluationsBefore(length() + 1, rounds);
+    }
+
+    /** Returns what its last rounds and exchanges cost. */
+    public double costOfLast(int count, int at) {
+      if (sums == null) {
+        return (double) count * steps * Accountant.cost(rate, sigma, at);
+      }
+      NoisySchedule schedule = sums.schedule();
+      int before = length() - count;
+      return (double) (schedule.adapterRounds() - schedule.adapterRoundsIn(before))
+              * steps
+              * Accountant.cost(rate, sigma, at)
+          + (schedule.unitsIn(length()) - schedule.unitsIn(before))
+              * Accountant.cost(1, sums.sigma(), at);
+    }
+
     public String datasetName() {
       return Objects.requireNonNullElse(dataset, DatasetNames.DEFAULT);
     }
@@ -191,6 +256,10 @@ public final class SpendFile {
   public SpendFile(Path home) {
     this.directory = home.resolve("privacy");
     this.file = directory.resolve("spend");
+  }
+
+  public Path home() {
+    return directory.getParent();
   }
 
   /** Whether nothing was ever written here but what {@link #create} had begun. */

@@ -10,6 +10,7 @@ import io.tributary.common.access.Role;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.exchange.HeadNoise;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.JobYaml;
 import io.tributary.common.page.PageServer.Answer;
@@ -139,7 +140,7 @@ final class JobReviews {
         columns.isEmpty() ? null : OneLine.of(String.join(", ", columns), Integer.MAX_VALUE),
         "what leaves",
         leaving.statistics() != null || leaving.analysis() != null || Exchanges.areAllOf(job)
-            ? "exact counts and sums"
+            ? (job.protectsRecords() ? "noisy" : "exact") + " counts and sums"
             : String.format(
                 Locale.ROOT,
                 "in each of %,d rounds, a model update of %,d bytes; and the counts and metrics below",
@@ -151,7 +152,7 @@ final class JobReviews {
         masks(job),
         "differential privacy at this site",
         job.protectsRecords()
-            ? Cell.of("epsilon " + Sheet.number(job.privacy().epsilon()), Look.GOOD)
+            ? Cell.of(new HeadNoise(job).epsilonText(), Look.GOOD)
             : Cell.of("none", Look.WARN));
   }
 

@@ -24,6 +24,7 @@ import io.tributary.client.internal.terms.UpdateTerms;
 import io.tributary.common.access.Role;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.exchange.HeadNoise;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.page.Metrics;
 import io.tributary.common.page.PageServer;
@@ -344,7 +345,7 @@ public final class SitePage implements PageServer.Subject {
                                                 datasets.policyFor(terms.job()), MetricNames.SCORES)
                                             ? "the loss, and counts or sums of the answers, over "
                                             : "the loss over "
-                                        : "the loss with noise, over ")
+                                        : "the loss with noise, and at the end a noisy score if the policy lets it leave, over ")
                                     + terms.validationCount()
                                     + " examples",
                             "secure aggregation",
@@ -358,9 +359,7 @@ public final class SitePage implements PageServer.Subject {
                             terms.privacy() == null
                                 ? Cell.of("none: an update can betray its records", Look.WARN)
                                 : Cell.of(
-                                    "epsilon "
-                                        + Sheet.number(terms.job().privacy().epsilon())
-                                        + " for the whole job",
+                                    new HeadNoise(terms.job()).epsilonText() + " for the whole job",
                                     Look.GOOD)))
             .orElseGet(
                 () ->

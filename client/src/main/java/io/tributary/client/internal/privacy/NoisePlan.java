@@ -3,6 +3,10 @@ package io.tributary.client.internal.privacy;
 import io.tributary.client.SiteBudget;
 import io.tributary.client.internal.home.SpendFile;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.exchange.HeadNoise;
+import io.tributary.common.exchange.NoisySchedule;
+import io.tributary.common.head.ClippedSums;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.privacy.Accountant;
@@ -10,6 +14,7 @@ import io.tributary.common.privacy.NoisySum;
 import io.tributary.common.privacy.SecretStream;
 import io.tributary.training.PrivateSteps;
 import java.util.OptionalDouble;
+import java.util.function.DoublePredicate;
 
 /** Chooses the noise of a whole private job at a site, before its first release. */
 public final class NoisePlan {
@@ -24,15 +29,23 @@ public final class NoisePlan {
   public static SpendFile.Plan of(JobSpec job, String jobDigest, double rate, SiteBudget budget) {
     PrivacyRules rules = job.privacy();
     long steps = (long) job.rounds() * job.local().steps();
-    double sigma = drawable(least(rules, budget, rate, steps), job);
+    SpendFile.Sums sums = Exchanges.areNoisy(job) ? sums(job, budget) : null;
+    double sigma =
+        sums == null
+            ? drawable(least(rules, budget, rate, steps), job)
+            : Exchanges.areAllOf(job) ? sums.sigma() : besideHead(job, budget, rate, steps);
     double judgeSigma =
-        least(rules, budget, 1, job.rounds() + 1L).stream()
-            .filter(noise -> PrivateSteps.lossSpread(job, noise) <= SecretStream.MAX_SPREAD)
+        least(rules, budget, 1, Exchanges.evaluations(job)).stream()
+            .filter(
+                noise -> PrivateSteps.lossSpread(job, lossSigma(noise)) <= SecretStream.MAX_SPREAD)
             .findAny()
             .orElseThrow(() -> tooLittle(job));
     return new SpendFile.Plan(
         jobDigest,
-        Accountant.bestOrder(order -> steps * Accountant.cost(rate, sigma, order), rules.delta()),
+        sums != null
+            ? new HeadNoise(job).order()
+            : Accountant.bestOrder(
+                order -> steps * Accountant.cost(rate, sigma, order), rules.delta()),
         job.rounds(),
         rate,
         job.local().steps(),
@@ -41,7 +54,48 @@ public final class NoisePlan {
         true,
         0,
         job.dataset(),
-        null);
+        null,
+        sums);
+  }
+
+  /** Returns the noise of a loss that uses half of an evaluation's cost. */
+  public static double lossSigma(double judgeSigma) {
+    return judgeSigma * Math.sqrt(2);
+  }
+
+  private static SpendFile.Sums sums(JobSpec job, SiteBudget budget) {
+    HeadNoise noise = new HeadNoise(job);
+    double sigma =
+        Math.max(
+            noise.sigma(),
+            mustFit(job.privacy(), budget) ? noise.sigma(budget.epsilon(), budget.delta()) : 0);
+    if (NoisySum.spread(ClippedSums.length(Exchanges.layer(job).shape()), sigma)
+        > SecretStream.MAX_SPREAD) {
+      throw tooLittle(job);
+    }
+    return new SpendFile.Sums(NoisySchedule.of(job), sigma, noise.ownSigma(sigma));
+  }
+
+  /** Returns the noise with which the adapters keep to what the head leaves them. */
+  private static double besideHead(JobSpec job, SiteBudget budget, double rate, long steps) {
+    double whole = steps / (1 - new HeadNoise(job).share());
+    DoublePredicate enough = within(job.privacy().epsilon(), job.privacy().delta(), rate, whole);
+    return drawable(
+        Accountant.leastNoise(
+            mustFit(job.privacy(), budget)
+                ? enough.and(within(budget.epsilon(), budget.delta(), rate, whole))
+                : enough),
+        job);
+  }
+
+  private static DoublePredicate within(double epsilon, double delta, double rate, double steps) {
+    int order = Accountant.budgetOrder(epsilon, delta);
+    return sigma ->
+        steps * Accountant.cost(rate, sigma, order) <= Accountant.capacity(epsilon, delta, order);
+  }
+
+  private static boolean mustFit(PrivacyRules rules, SiteBudget budget) {
+    return budget != null && rules.epsilon() <= budget.epsilon();
   }
 
   /**
@@ -52,14 +106,12 @@ public final class NoisePlan {
   private static OptionalDouble least(
       PrivacyRules rules, SiteBudget budget, double rate, long steps) {
     OptionalDouble own = Accountant.leastNoise(rules.epsilon(), rules.delta(), rate, steps);
-    if (own.isEmpty() || budget == null || rules.epsilon() > budget.epsilon()) {
+    if (own.isEmpty() || !mustFit(rules, budget)) {
       return own;
     }
-    int order = Accountant.budgetOrder(budget.epsilon(), budget.delta());
-    double capacity = Accountant.capacity(budget.epsilon(), budget.delta(), order);
     return Accountant.leastNoise(
-        sigma ->
-            sigma >= own.getAsDouble() && steps * Accountant.cost(rate, sigma, order) <= capacity);
+        within(budget.epsilon(), budget.delta(), rate, (double) steps)
+            .and(sigma -> sigma >= own.getAsDouble()));
   }
 
   static double drawable(OptionalDouble sigma, JobSpec job) {

@@ -13,6 +13,7 @@ import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.MaskKey;
 import io.tributary.common.masks.MaskedRound;
@@ -181,7 +182,13 @@ public final class SiteMasks {
         own.isEmpty() || own.get().getPublicKey().equals(run.own.getPublicKey()),
         "the committee has this site's name over another certificate's key");
     requireTrusted(
-        job, run, members.rows(), Members.fewestTrusted(members.rows().size(), job), "members");
+        job,
+        run,
+        members.rows(), // Only the members see whose noise is in a sum.
+        Exchanges.shareNoise(job)
+            ? members.rows().size()
+            : Members.fewestTrusted(members.rows().size(), job),
+        "members");
     if (run.file.last().isEmpty()) {
       run.file.append(new MaskFile.Entry(0, members.digest(), LogEntry.NOTHING, LogEntry.NOTHING));
       members
@@ -201,6 +208,10 @@ public final class SiteMasks {
       JobSpec job, Run run, List<CommitteeMember> sites, int least, String what)
       throws StatementException {
     if (datasets.policyFor(job).trustedSites() == null) {
+      // Only a simulation has no log, and its sites are all its own.
+      require(
+          log.isEmpty() || !Exchanges.shareNoise(job),
+          "shared noise needs this site's policy.trusted-sites");
       return;
     }
     Map<String, String> trusted;

@@ -21,6 +21,9 @@ import io.tributary.client.train.PrivateData;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.exchange.HeadNoise;
+import io.tributary.common.exchange.PrivateOutlook;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.DraftedSettings;
 import io.tributary.common.privacy.Accountant;
@@ -38,7 +41,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -77,73 +79,9 @@ public final class SpendAccount {
   private final Clock clock;
   private final long openedMillis;
   private final long openedNanos = System.nanoTime();
-  private final Map<String, Run> runs = new LinkedHashMap<>();
+  private final Map<String, RunSpending> runs = new LinkedHashMap<>();
   private final Map<String, SpendFile.Lost> shown = new TreeMap<>(); // by run
   private final byte[] secret;
-
-  private record Step(double rate, double sigma) {}
-
-  /** The lines of one run, added up. */
-  private static final class Run {
-    final Map<Step, Double> steps = new HashMap<>();
-    final Map<String, Line> judged = new HashMap<>(); // by model
-    Plan plan; // null for lines that were added by hand
-    Line lastUpdate;
-    long updates;
-    long missing;
-    double judging; // its cost at order 1
-    int round; // the newest that is behind it
-
-    void add(Line line) {
-      switch (line.kind()) {
-        case Line.TRAIN -> {
-          updates++;
-          lastUpdate = line;
-          steps.merge(new Step(line.rate(), line.sigma()), (double) line.steps(), Double::sum);
-        }
-        case Line.JUDGE -> {
-          judged.put(line.model(), line);
-          judging += Accountant.cost(1, line.sigma(), 1);
-        }
-        case Line.MISSING -> {
-          missing += line.rounds();
-          steps.merge(
-              new Step(line.rate(), line.sigma()),
-              (double) line.steps() * line.rounds(),
-              Double::sum);
-          judging +=
-              line.judgeSigma() == null
-                  ? 0
-                  : line.rounds() * Accountant.cost(1, line.judgeSigma(), 1);
-        }
-        default -> throw new IllegalArgumentException("a line is of kind " + line.kind());
-      }
-      round = Math.max(round, line.round() == null ? 0 : line.round());
-    }
-
-    double training(int order) {
-      return steps.entrySet().stream()
-          .mapToDouble(
-              each ->
-                  each.getValue()
-                      * Accountant.cost(each.getKey().rate(), each.getKey().sigma(), order))
-          .sum();
-    }
-
-    /** A record stands on one side in a run. */
-    double spent(int order) {
-      return Math.max(training(order), judging * order);
-    }
-
-    /** With so many more rounds of a plan, and the evaluations before and after them. */
-    double with(Plan by, int rounds, int order) {
-      long judgings = Math.max(0, Math.min(rounds + 1, by.rounds() + 1 - judged.size() - missing));
-      return Math.max(
-          training(order)
-              + (double) rounds * by.steps() * Accountant.cost(by.rate(), by.sigma(), order),
-          judging * order + judgings * Accountant.cost(1, by.judgeSigma(), order));
-    }
-  }
 
   private SpendAccount(SpendFile file, byte[] secretWithoutFile, Budgets budgets, Clock clock) {
     this.file = file;
@@ -231,12 +169,15 @@ public final class SpendAccount {
 
   /** Whether the lines of a run are fewer than these releases. */
   public synchronized boolean lacks(String name, int updates, int evaluations) {
-    return lackingRounds(runs.getOrDefault(name, new Run()), updates, evaluations) > 0;
+    return lackingRounds(runs.getOrDefault(name, new RunSpending()), updates, evaluations) > 0;
   }
 
   /** Missing rounds stand for one evaluation more than their number: that of round 0. */
-  private static long lackingRounds(Run run, int updates, int evaluations) {
+  private static long lackingRounds(RunSpending run, int updates, int evaluations) {
     long unjudged = (long) evaluations - run.judged.size();
+    if (run.hasNoisyHead()) {
+      return Math.max(updates - run.updates - run.missing, unjudged);
+    }
     return Math.max(updates - run.updates, unjudged == 1 ? 1 : unjudged - 1) - run.missing;
   }
 
@@ -244,6 +185,7 @@ public final class SpendAccount {
   public synchronized void shown(SpendFile.Lost lost) throws IOException {
     shown.put(lost.run(), lost);
     if (file != null) {
+      requireLayoutFor(lost.plan().sums());
       file.keep(lost);
     }
   }
@@ -263,8 +205,20 @@ public final class SpendAccount {
   public synchronized void chargeLost() throws IOException {
     for (String name : lostRuns()) {
       SpendFile.Lost lost = shown.get(name);
-      Run run = run(name);
+      RunSpending run = run(name);
       Plan plan = run.plan == null ? lost.plan() : run.plan;
+      if (plan.sums() != null) {
+        keep(name, plan, plan.whole(), plan.heardMillis());
+        for (Line line :
+            run.lostLines(
+                name,
+                lost.updates() - run.updates - run.missing,
+                lost.lastRound(),
+                lost.evaluations())) {
+          write(line);
+        }
+        continue;
+      }
       int rounds =
           (int)
               Math.max(
@@ -344,10 +298,10 @@ public final class SpendAccount {
   public synchronized void check(String name, int roundsBehind, PrivateTerms terms) {
     requireNothingLost();
     requireSteadyClock();
-    Run run = runs.getOrDefault(name, new Run());
+    RunSpending run = runs.getOrDefault(name, new RunSpending());
     if (!isUnderWay(run)) {
       Plan plan = run.plan == null ? plan(terms, "") : run.plan;
-      requireRoom(run, plan, Math.min(plan.rounds(), Math.max(run.round, roundsBehind)));
+      requireRoom(run, plan, Math.min(plan.length(), Math.max(run.round, roundsBehind)));
     }
   }
 
@@ -355,7 +309,7 @@ public final class SpendAccount {
   public synchronized List<String> explain(PrivateTerms terms) {
     Plan plan = plan(terms, "");
     JobSpec job = terms.job();
-    IntToDoubleFunction cost = order -> new Run().with(plan, plan.rounds(), order);
+    IntToDoubleFunction cost = order -> new RunSpending().with(plan, plan.length(), order);
     SiteBudget budget = budgets.covering(job);
     Statement now = statement(plan.datasetName());
     List<String> lines = new ArrayList<>();
@@ -368,7 +322,7 @@ public final class SpendAccount {
             job.privacy().epsilon(),
             shown(job.privacy().delta()),
             job.rounds(),
-            plan.sigma()));
+            plan.sums() == null ? plan.sigma() : plan.sums().sigma()));
     lines.add(
         String.format(
             Locale.ROOT,
@@ -385,7 +339,7 @@ public final class SpendAccount {
             ? String.format(
                 Locale.ROOT,
                 "Each validation loss of this site has a noise of about %.2f.",
-                PrivateSteps.lossSpread(job, plan.judgeSigma())
+                PrivateSteps.lossSpread(job, NoisePlan.lossSigma(plan.judgeSigma()))
                     / PrivateSteps.LOSS_UNITS
                     / terms.split().heldOut().length)
             : "With this split the site has no validation record, so it trains and reports no loss. With another split, a loss with noise leaves.");
@@ -394,26 +348,42 @@ public final class SpendAccount {
             ? "A record is a person, with all of that person's rows."
             : "A record is ONE row or text. If a person has several, state data.person in the"
                 + " site's file.");
-    if (!fits(plan, null, cost) && budget.partial()) {
+    new HeadNoise(job).trust().ifPresent(lines::add);
+    PrivateOutlook.warning(
+            job, Collections.nCopies(job.round().cohort(), (long) terms.split().training().length))
+        .ifPresent(why -> lines.add("Warning, if no other site is larger: " + why));
+    if (!fits(plan, null, cost) && budget.partial() && plan.sums() == null) {
       lines.add(
           "The budget lasts for %d of these rounds. If round.quorum needs this site, the job then fails, and what was spent stays spent."
               .formatted(
                   IntStream.range(1, job.rounds())
                       .takeWhile(
-                          rounds -> fits(plan, null, order -> new Run().with(plan, rounds, order)))
+                          rounds ->
+                              fits(
+                                  plan, null, order -> new RunSpending().with(plan, rounds, order)))
                       .count()));
     }
-    lines.add(
-        String.format(
-            Locale.ROOT,
-            "As options of `client budget --add`: --records %d --batch-size %d --steps %d --rounds"
-                + " %d --noise %.2f --judge-noise %.2f",
-            terms.split().training().length,
-            job.local().batchSize(),
-            plan.steps(),
-            plan.rounds(),
-            plan.sigma(),
-            plan.judgeSigma()));
+    if (plan.sums() != null) {
+      lines.add(
+          String.format(
+              Locale.ROOT,
+              "The head, as options of `client budget --add`: --rate 1 --steps %d --noise %.2f",
+              plan.sums().schedule().unitsIn(plan.length()),
+              plan.sums().sigma()));
+    }
+    if (!Exchanges.areAllOf(job)) {
+      lines.add(
+          String.format(
+              Locale.ROOT,
+              "As options of `client budget --add`: --records %d --batch-size %d --steps %d --rounds"
+                  + " %d --noise %.2f --judge-noise %.2f",
+              terms.split().training().length,
+              job.local().batchSize(),
+              plan.steps(),
+              plan.rounds(),
+              plan.sigma(),
+              plan.judgeSigma()));
+    }
     DraftedSettings.caveat(DraftedSettings.of(job)).ifPresent(lines::add);
     if (file == null) {
       lines.add(
@@ -429,15 +399,23 @@ public final class SpendAccount {
         : plan;
   }
 
-  private void requireRoom(Run run, Plan plan, int roundsBehind) {
-    int toCome = plan.rounds() - roundsBehind;
+  private void requireRoom(RunSpending run, Plan plan, int roundsBehind) {
+    int toCome = plan.length() - roundsBehind;
     SiteBudget budget = budgets.covering(plan.datasetName());
     if (budget == null
         || fits(
             plan,
             run,
-            order -> run.with(plan, budget.partial() ? Math.min(1, toCome) : toCome, order))) {
+            order ->
+                run.with(
+                    plan,
+                    budget.partial() && plan.sums() == null ? Math.min(1, toCome) : toCome,
+                    order))) {
       return;
+    }
+    if (plan.sums() != null) { // a head that is half solved is not worth its budget
+      throw refused(
+          "this site's privacy budget would be spent before the head is solved: lower the job's privacy.epsilon");
     }
     int more =
         IntStream.range(1, toCome)
@@ -453,7 +431,7 @@ public final class SpendAccount {
   }
 
   /** Whether the budget has room for a run at this cost, beside all others. */
-  private boolean fits(Plan plan, Run run, IntToDoubleFunction cost) {
+  private boolean fits(Plan plan, RunSpending run, IntToDoubleFunction cost) {
     SiteBudget budget = budgets.covering(plan.datasetName());
     if (budget == null) {
       return true;
@@ -464,8 +442,8 @@ public final class SpendAccount {
   }
 
   /** The runs that count against the budget which covers a data set. */
-  private Map<String, Run> chargedTo(String dataset) {
-    Map<String, Run> charged = new LinkedHashMap<>();
+  private Map<String, RunSpending> chargedTo(String dataset) {
+    Map<String, RunSpending> charged = new LinkedHashMap<>();
     runs.forEach(
         (name, run) -> {
           Plan plan =
@@ -478,13 +456,13 @@ public final class SpendAccount {
   }
 
   /** What all other runs have spent; those under way with their rounds to come. */
-  private double promised(String dataset, Run except, int order) {
+  private double promised(String dataset, RunSpending except, int order) {
     return chargedTo(dataset).values().stream()
         .filter(run -> run != except)
         .mapToDouble(
             run ->
                 isUnderWay(run) && run.plan.whole()
-                    ? run.with(run.plan, Math.max(0, run.plan.rounds() - run.round), order)
+                    ? run.with(run.plan, Math.max(0, run.plan.length() - run.round), order)
                     : run.spent(order))
         .sum();
   }
@@ -501,7 +479,7 @@ public final class SpendAccount {
       throws IOException {
     requireSteadyClock();
     requireNothingLost();
-    Run run = runs.getOrDefault(task.runId(), new Run());
+    RunSpending run = runs.getOrDefault(task.runId(), new RunSpending());
     if (run.plan != null && !run.plan.job().equals(job.hex())) {
       throw usage("this run began here with another job: submit the job anew");
     }
@@ -526,19 +504,30 @@ public final class SpendAccount {
                   order ->
                       run.with(
                           plan,
-                          plan.rounds() - task.publishedRounds() + (int) Math.max(0, lacking),
+                          plan.length() - task.publishedRounds() + (int) Math.max(0, lacking),
                           order));
       keep(task.runId(), plan, whole, Math.max(1, clock.millis()));
     }
     if (lacking > 0) {
-      write(
-          Line.missing(
-              task.runId(),
-              (int) lacking,
-              plan.sigma(),
-              plan.rate(),
-              plan.steps(),
-              plan.judgeSigma()));
+      int published = task.publishedRounds();
+      for (Line line :
+          plan.sums() == null
+              ? List.of(
+                  Line.missing(
+                      task.runId(),
+                      (int) lacking,
+                      plan.sigma(),
+                      plan.rate(),
+                      plan.steps(),
+                      plan.judgeSigma()))
+              : run(task.runId())
+                  .lostLines(
+                      task.runId(),
+                      lacking,
+                      published,
+                      plan.sums().schedule().evaluationsBefore(task.round(), plan.rounds()))) {
+        write(line);
+      }
       if (file != null) {
         LOG.warn(
             "run={} {} rounds have an update of this site that its spend file lacks: they are"
@@ -555,14 +544,22 @@ public final class SpendAccount {
    * within the job's epsilon.
    */
   public synchronized double noise(TaskId task, PrivateTerms terms) {
-    Run run = run(task.runId());
-    if (run.lastUpdate != null && run.lastUpdate.round() >= task.round()) {
-      throw usage(
-          "this site has trained round %d of this run already, and never trains a private round twice"
-              .formatted(run.lastUpdate.round()));
-    }
+    RunSpending run = unanswered(task);
     JobSpec job = terms.job();
     int order = run.plan.order();
+    if (run
+        .hasNoisyHead()) { // the rate changes with the number of records, but a round's cost must
+      // not
+      double planned = Accountant.cost(run.plan.rate(), run.plan.sigma(), order);
+      double sigma =
+          NoisePlan.drawable(
+              Accountant.leastNoise(
+                  noise -> Accountant.cost(terms.rate(), noise, order) <= planned),
+              job);
+      requireWithinJob(
+          job, Line.train(task, sigma, terms.rate(), job.local().steps(), LogEntry.NOTHING));
+      return sigma;
+    }
     double left =
         Accountant.capacity(job.privacy().epsilon(), job.privacy().delta(), order)
             - run.training(order);
@@ -580,6 +577,45 @@ public final class SpendAccount {
     double sigma = least >= run.plan.sigma() || reserved.test(least) ? least : run.plan.sigma();
     requireFit(Line.train(task, sigma, terms.rate(), job.local().steps(), LogEntry.NOTHING));
     return sigma;
+  }
+
+  /** The noise of an exchange of a noisy head. */
+  public synchronized SpendFile.Sums sumNoise(TaskId task, JobSpec job) {
+    SpendFile.Sums sums = unanswered(task).plan.sums();
+    requireWithinJob(
+        job,
+        Line.train(task, sums.sigma(), 1, sums.schedule().unitsOf(task.round()), LogEntry.NOTHING));
+    return sums;
+  }
+
+  private RunSpending unanswered(TaskId task) {
+    RunSpending run = run(task.runId());
+    if (run.chargedThrough >= task.round()) {
+      throw usage(
+          "this site has trained round %d of this run already, and never trains a private round twice"
+              .formatted(run.chargedThrough));
+    }
+    return run;
+  }
+
+  private void requireWithinJob(JobSpec job, Line line) {
+    RunSpending run = run(line.run());
+    int order = run.plan.order();
+    if (run.training(order) + line.steps() * Accountant.cost(line.rate(), line.sigma(), order)
+        > Accountant.capacity(job.privacy().epsilon(), job.privacy().delta(), order)) {
+      throw refused("this run has spent its epsilon at this site");
+    }
+    requireFit(line);
+  }
+
+  /** How many of a run's evaluations have left half of their cost for a score. */
+  public synchronized int savedHalves(TaskId task) {
+    return run(task.runId()).savedHalves;
+  }
+
+  /** What a run has cost at each of the accountant's orders, without trust in other sites. */
+  public synchronized List<Double> costs(String name) {
+    return Accountant.ORDERS.stream().map(run(name)::spentWithoutTrust).toList();
   }
 
   /** The evaluation of a model, if it was released before. */
@@ -602,12 +638,12 @@ public final class SpendAccount {
 
   private void requireFit(Line line) {
     requireNothingLost();
-    Run run = run(line.run());
-    if (line.kind().equals(Line.JUDGE) && run.judged.size() + run.missing > run.plan.rounds()) {
+    RunSpending run = run(line.run());
+    if (line.kind().equals(Line.JUDGE) && run.evaluations() >= run.plan.evaluations()) {
       throw usage(
           "this site has evaluated as many models of this run as its epsilon allows: rounds + 1");
     }
-    Run more = new Run();
+    RunSpending more = new RunSpending();
     more.add(line);
     if (!fits(
         run.plan,
@@ -622,7 +658,7 @@ public final class SpendAccount {
 
   /** Whether a line names an update that waits in the outbox. */
   public synchronized boolean isCharged(ReadyUpdate update) {
-    Run run = runs.get(update.task().runId());
+    RunSpending run = runs.get(update.task().runId());
     return run != null
         && run.lastUpdate != null
         && run.lastUpdate.update().equals(update.manifest().digest().hex());
@@ -630,7 +666,7 @@ public final class SpendAccount {
 
   /** The coordinator still means to go on with a run, so its reservation does not lapse. */
   public synchronized void stillWanted(String name) throws IOException {
-    Run run = runs.get(name);
+    RunSpending run = runs.get(name);
     if (run != null
         && isUnderWay(run)
         && isClockSteady()
@@ -658,7 +694,7 @@ public final class SpendAccount {
     return runs.containsKey(name) && !isUnderWay(run(name)) && isClockSteady();
   }
 
-  private boolean isUnderWay(Run run) {
+  private boolean isUnderWay(RunSpending run) {
     return run.plan != null
         && run.plan.heardMillis() != 0
         && clock.millis() - run.plan.heardMillis() <= SILENCE_MILLIS + DAY_MILLIS;
@@ -702,7 +738,7 @@ public final class SpendAccount {
   /** What is spent of the budget that covers a data set. */
   public synchronized Statement statement(String dataset) {
     SiteBudget budget = budgets.covering(dataset);
-    Map<String, Run> charged = chargedTo(dataset);
+    Map<String, RunSpending> charged = chargedTo(dataset);
     double delta = budget == null ? SHOWN_DELTA : budget.delta();
     List<Entry> entries = new ArrayList<>();
     charged.forEach(
@@ -721,7 +757,18 @@ public final class SpendAccount {
         Accountant.epsilon(
             order -> charged.values().stream().mapToDouble(run -> run.spent(order)).sum(), delta),
         Accountant.epsilon(order -> promised(dataset, null, order), delta),
-        entries);
+        entries,
+        charged.values().stream()
+                .anyMatch(
+                    run ->
+                        run.hasNoisyHead() && run.plan.sums().ownSigma() < run.plan.sums().sigma())
+            ? Accountant.epsilon(
+                order ->
+                    charged.values().stream()
+                        .mapToDouble(run -> run.spentWithoutTrust(order))
+                        .sum(),
+                delta)
+            : null);
   }
 
   private void keep(String name, Plan plan, boolean whole, long heardMillis) throws IOException {
@@ -737,8 +784,10 @@ public final class SpendAccount {
             whole,
             heardMillis,
             plan.dataset(),
-            plan.source());
+            plan.source(),
+            plan.sums());
     if (file != null) {
+      requireLayoutFor(plan.sums());
       file.keep(name, heard);
     }
     run(name).plan = heard;
@@ -747,12 +796,20 @@ public final class SpendAccount {
   private void write(Line line) throws IOException {
     requireSteadyClock();
     if (file != null) {
+      requireLayoutFor(line.score());
       file.append(line, clock.instant().truncatedTo(ChronoUnit.SECONDS));
     }
     run(line.run()).add(line);
   }
 
-  private Run run(String name) {
-    return runs.computeIfAbsent(name, any -> new Run());
+  private RunSpending run(String name) {
+    return runs.computeIfAbsent(name, any -> new RunSpending());
+  }
+
+  /** An older release would take a file with such a part for damaged. */
+  private void requireLayoutFor(Record newPart) {
+    if (newPart != null) {
+      SiteHome.requireLayout5(file.home());
+    }
   }
 }

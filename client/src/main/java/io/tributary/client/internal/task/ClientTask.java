@@ -4,7 +4,6 @@ import io.tributary.client.TaskExecutor;
 import io.tributary.client.internal.home.ModelDownload;
 import io.tributary.client.internal.terms.ReadyUpdate;
 import io.tributary.client.internal.terms.TaskOrder;
-import io.tributary.client.train.LocalEvaluation;
 import io.tributary.common.exchange.Stage;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.wire.Digest;
@@ -58,7 +57,7 @@ public final class ClientTask {
     record UpdateReady(ReadyUpdate update) implements State {}
 
     /** The evaluation waits for its outcome. */
-    record ReportReady(LocalEvaluation evaluation) implements State {}
+    record ReportReady(SiteReport report) implements State {}
 
     /** This client will not do it, or could not. */
     record Refused(String reason) implements State {}

@@ -23,15 +23,12 @@ import io.tributary.client.internal.terms.ReadyUpdate;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.internal.terms.UpdateTerms;
 import io.tributary.client.refusals.Outlook;
-import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.TaskCancelledException;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.algorithm.FedBuff;
-import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.exchange.Stage;
-import io.tributary.common.job.AnswerSums;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.receipts.Receipt;
 import io.tributary.common.receipts.StatementException;
@@ -441,19 +438,7 @@ public final class ClientTasks {
     } else if (task.state instanceof State.Refused refused) {
       connection.send(ClientMessages.refused(task.id, refused.reason()));
     } else if (task.state instanceof State.ReportReady ready && awaited == null) {
-      LocalEvaluation evaluation = ready.evaluation();
-      AnswerSums answers = evaluation.answers();
-      connection.send(
-          evaluation.statistics() != null
-              ? ClientMessages.statistics(
-                  task.id, ConfigReader.toCanonicalJson(evaluation.statistics()))
-              : ClientMessages.report(
-                  task.id,
-                  evaluation.lossTotal(),
-                  evaluation.exampleCount(),
-                  answers.counts(),
-                  answers.sums(),
-                  answers.ranks()));
+      connection.send(ready.report().message(task.id));
       await("no outcome of the task");
     }
   }

@@ -7,13 +7,10 @@ import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.home.ModelDownload;
 import io.tributary.client.internal.home.Outbox;
 import io.tributary.client.internal.home.RowSample;
-import io.tributary.client.internal.home.SpendFile;
 import io.tributary.client.internal.home.StoredResults;
 import io.tributary.client.internal.home.SumTerms;
-import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.internal.storage.ClientStorage;
 import io.tributary.client.internal.terms.MetricNames;
-import io.tributary.client.internal.terms.PrivateTerms;
 import io.tributary.client.internal.terms.ReadyUpdate;
 import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.TaskOrder;
@@ -23,12 +20,10 @@ import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalTrainer;
-import io.tributary.client.train.LocalUpdate;
 import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.TrainingTask;
 import io.tributary.common.algorithm.Algorithm;
-import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.head.HeadShape;
@@ -48,7 +43,6 @@ import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.FloatFile;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Digest;
-import io.tributary.training.PrivateSteps;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -60,9 +54,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.LongStream;
 import org.slf4j.Logger;
@@ -82,7 +73,6 @@ import org.slf4j.LoggerFactory;
 public final class ClientTraining {
   private static final Logger LOG = LoggerFactory.getLogger(ClientTraining.class);
 
-  private static final int NAMED_FAILURES = 5;
   private static final int MAX_SAMPLES = 16;
 
   private final SiteName site;
@@ -90,6 +80,7 @@ public final class ClientTraining {
   private final ClientStorage storage;
   private final CrashPoint crash;
   private final SiteDatasets datasets;
+  private final NoisyAnswers noisy;
   final OpenAnalyses analyses;
   private final Map<String, RowSample> samples = new ConcurrentHashMap<>(); // by run
 
@@ -106,6 +97,7 @@ public final class ClientTraining {
     this.trainer = trainer;
     this.storage = storage;
     this.crash = crash;
+    this.noisy = new NoisyAnswers(site, storage, crash);
   }
 
   /**
@@ -173,6 +165,7 @@ public final class ClientTraining {
           case UPDATE -> update(order, masks, weights, control);
           case NOISY_UPDATE -> noisyUpdate(order, masks, weights, control);
           case HEAD_SUMS -> sums(order, masks, headSums(order, weights, control));
+          case NOISY_HEAD_SUMS -> noisySums(order, masks, weights, control);
           case ANALYSIS_SUMS -> sums(order, masks, analysisSums(order, weights, control));
         };
     control.checkNotCancelled();
@@ -203,31 +196,19 @@ public final class ClientTraining {
   }
 
   private Answer noisyUpdate(
-      TaskOrder order, MaskedRound masks, float[] weights, TaskControl control) throws IOException {
-    SpendAccount account = storage.account(site);
-    PrivateTerms terms = order.terms().privacy();
-    JobSpec job = terms.job();
-    int steps = job.local().steps();
-    double rate = job.local().learningRate(order.stage().round(), job.rounds());
-    double sigma = account.noise(order.id(), terms);
-    int[][] records = terms.split().training();
-    float[] delta =
-        privately(
-            order,
-            weights,
-            records,
-            task -> task.train(rate, sigma, done -> control.progress(done, steps)));
-    float[] values = order.terms().prepare(new LocalUpdate(delta, records.length, Map.of()));
+      TaskOrder order, MaskedRound masks, float[] weights, TaskControl control) {
+    NoisyAnswers.Unpaid<float[]> update = noisy.update(order, weights, control);
     return new Answer(
         order,
-        content(order, masks, values, OptionalDouble.empty()),
+        content(order, masks, update.values(), OptionalDouble.empty()),
         Map.of(),
-        update -> {
-          account.charge(
-              SpendFile.Line.train(
-                  order.id(), sigma, terms.rate(), steps, update.manifest().digest()));
-          crash.reached(CrashMoment.SPEND_RECORDED);
-        });
+        update.charge());
+  }
+
+  private Answer noisySums(TaskOrder order, MaskedRound masks, float[] weights, TaskControl control)
+      throws IOException {
+    NoisyAnswers.Unpaid<long[]> sums = noisy.headSums(order, weights, control);
+    return new Answer(order, sums(order, masks, sums.values()).content(), Map.of(), sums.charge());
   }
 
   private TrainedUpdate storedOrTrained(TaskOrder order, float[] weights, TaskControl control)
@@ -419,14 +400,14 @@ public final class ClientTraining {
   }
 
   /** Evaluates the model on held-out data. */
-  public LocalEvaluation evaluate(TaskOrder order, ModelDownload model, TaskControl control)
+  public SiteReport evaluate(TaskOrder order, ModelDownload model, TaskControl control)
       throws IOException {
     UpdateTerms terms = order.terms();
     RoundProgram.Evaluation asked = RoundProgram.of(terms.job()).evaluation();
     if (asked == RoundProgram.Evaluation.ROLL_CALL) {
       control.progress(0, 0);
       var unusedOrRefused = analyses.of(order);
-      return new LocalEvaluation(0, 1); // on the wire, any report means yes
+      return new SiteReport(new LocalEvaluation(0, 1), null); // on the wire, any report means yes
     }
     if (!PolicyChecks.lets(datasets.policyFor(terms.job()), MetricNames.LOSS)
         && asked == RoundProgram.Evaluation.VALIDATION) {
@@ -456,9 +437,11 @@ public final class ClientTraining {
     EvaluationTask task = new EvaluationTask(job, order.id().round(), weights);
     keepScaling(order);
     Optional<StoredResults> results = resultsOf(order);
-    return results.isEmpty()
-        ? evaluated(task, control)
-        : results.get().evaluation(order, digest(weights), () -> evaluated(task, control));
+    return new SiteReport(
+        results.isEmpty()
+            ? evaluated(task, control)
+            : results.get().evaluation(order, digest(weights), () -> evaluated(task, control)),
+        null);
   }
 
   private LocalEvaluation evaluated(EvaluationTask task, TaskControl control) {
@@ -481,59 +464,17 @@ public final class ClientTraining {
             evaluation.statistics());
   }
 
-  private synchronized LocalEvaluation evaluateOnce(
+  private synchronized SiteReport evaluateOnce(
       TaskOrder order, ModelDownload model, TaskControl control) throws IOException {
-    SpendAccount account = storage.account(site);
-    SpendFile.Line line = account.judged(order.id(), order.model().digest()).orElse(null);
-    if (line == null) {
-      int[][] records = order.terms().privacy().split().heldOut();
-      try {
-        double sigma = account.judgeNoise(order.id());
-        long sum =
-            privately(
-                order,
-                weights(model),
-                records,
-                task -> task.evaluate(sigma, done -> control.progress(done, records.length)));
-        line = SpendFile.Line.judge(order.id(), sigma, order.model().digest(), records.length, sum);
-        account.charge(line);
-      } catch (UserErrorException e) {
-        throw new TaskRefusedException(e.getMessage(), e);
-      }
-      crash.reached(CrashMoment.SPEND_RECORDED);
+    try {
+      return noisy.evaluation(
+          order,
+          weights(model),
+          PolicyChecks.lets(datasets.policyFor(order.terms().job()), MetricNames.SCORES),
+          control);
+    } catch (UserErrorException e) {
+      throw new TaskRefusedException(e.getMessage(), e);
     }
-    return new LocalEvaluation(Math.max(0, line.sum()) / PrivateSteps.LOSS_UNITS, line.records());
-  }
-
-  private static <R> R privately(
-      TaskOrder order, float[] weights, int[][] records, Function<PrivateSteps, R> work) {
-    AtomicReference<R> result = new AtomicReference<>();
-    AtomicInteger failures = new AtomicInteger();
-    order
-        .terms()
-        .privacy()
-        .data()
-        .model()
-        .with(
-            weights,
-            byRecord ->
-                result.set(
-                    work.apply(
-                        new PrivateSteps(
-                            order.terms().job(),
-                            byRecord,
-                            records,
-                            (row, failure) -> {
-                              if (failures.getAndIncrement() < NAMED_FAILURES) {
-                                LOG.warn(
-                                    "task={} row or text {} cannot be computed, and counts as"
-                                        + " nothing: {}",
-                                    order.id(),
-                                    row + 1,
-                                    OneLine.of(failure));
-                              }
-                            }))));
-    return result.get();
   }
 
   private static float[] weights(ModelDownload model) throws IOException {

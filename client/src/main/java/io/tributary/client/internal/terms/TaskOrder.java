@@ -4,6 +4,7 @@ import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.exchange.NoisySchedule;
 import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.program.RoundProgram;
@@ -51,6 +52,10 @@ public record TaskOrder(
     if (!Exchanges.areIn(job) || id.kind() != TaskId.Kind.TRAIN) {
       return this;
     }
+    if (Exchanges.areNoisy(job)) {
+      requireScheduled(offered);
+      return new TaskOrder(id, jobDigest, model, terms, masking, context, oldMetrics, offered);
+    }
     if (!offered.isExchange()
         && (Exchanges.areAllOf(job) || offered.round() < 1 || offered.round() > job.rounds())) {
       throw new TaskRefusedException("the job trains in no round " + offered.round());
@@ -59,10 +64,27 @@ public record TaskOrder(
         switch (offered.kind()) {
           case TRAINING -> Kinds.with(terms, "job", Exchanges.without(job));
           case TUNING -> terms;
+          case CENTRE, SCALE, BIAS ->
+              throw new TaskRefusedException("only a noisy head has such an exchange");
           case CENSUS, GRADIENT ->
               Kinds.with(terms, "plan", new LocalPlan(1, 1, 1)); // sums have weight 1
         };
     return new TaskOrder(id, jobDigest, model, own, masking, context, oldMetrics, offered);
+  }
+
+  /** The coordinator chooses what an exchange asks, but not which steps are exchanges. */
+  private void requireScheduled(Stage offered) {
+    JobSpec job = terms.job();
+    Stage planned = NoisySchedule.of(job).stage(id.round(), job.rounds());
+    boolean fits =
+        planned.isExchange()
+            ? offered.isExchange()
+                && offered.isCensus() == planned.isCensus()
+                && offered.standardization().size() == Exchanges.layer(job).shape().width() + 1
+            : offered.equals(planned);
+    if (!fits) {
+      throw new TaskRefusedException("the task is not step " + id.round() + " of this job");
+    }
   }
 
   public TaskOrder masked(Masking with, String within) {

@@ -35,7 +35,9 @@ public record UpdateTerms(JobSpec job, LocalPlan plan, int chunkBytes, PrivateTe
             Math.max(1, privacy.split().training().length),
             privacy.job().local().steps(),
             Math.max(1, privacy.split().heldOut().length)),
-        limits.chunkBytesFor(privacy.job().updateBytes() + Members.mostTrailerBytes(privacy.job())),
+        limits.chunkBytesFor(
+            RoundProgram.of(privacy.job()).maxUploadBytes()
+                + Members.mostTrailerBytes(privacy.job())),
         privacy);
   }
 

@@ -133,7 +133,7 @@ final class JobCharts {
     return new LargeChart(
         (job.evaluatesOnTest()
                 ? "Test loss"
-                : job.protectsRecords() ? "Validation loss, with noise" : "Validation loss")
+                : job.protectsRecords() ? "Capped validation loss, with noise" : "Validation loss")
             + cut,
         caption,
         true,

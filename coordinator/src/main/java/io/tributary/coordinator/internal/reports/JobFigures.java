@@ -7,10 +7,13 @@ import static io.tributary.common.page.Sheet.row;
 import io.tributary.common.analysis.report.ScoreSections;
 import io.tributary.common.base.JobMethod;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.exchange.HeadNoise;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.JobYaml;
+import io.tributary.common.job.internal.PrivateScore;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Cell;
@@ -26,6 +29,7 @@ import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.coordinator.internal.views.SiteShares;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.JobMasks;
+import io.tributary.coordinator.job.PrivateResults;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.Ledger;
@@ -102,8 +106,12 @@ public final class JobFigures {
     return facts(
         job.keep() == JobSpec.Keep.BEST && kept.isPresent()
             ? loss + " of round " + kept.get().round()
-            : ShownLoss.isNoisy(job) ? loss + ", with noise" : loss,
+            : ShownLoss.isNoisy(job) ? "capped " + loss + ", with noise" : loss,
         kept.map(record -> ShownLoss.of(job, record)).map(JobFigures::large).orElse(null),
+        job.protectsRecords() ? PrivateScore.of(job).title(job) + ", with noise" : "noisy score",
+        PrivateResults.scoreIn(kept)
+            .map(found -> withInterval(found.value(), found.interval()))
+            .orElse(null),
         "F1",
         scores.map(Scores::f1).map(JobFigures::large).orElse(null),
         "precision",
@@ -297,6 +305,10 @@ public final class JobFigures {
    */
   private String spent(int evaluations) {
     PrivacyRules rules = job.privacy();
+    if (Exchanges.areNoisy(job)) {
+      return "in this job alone, up to %s (delta %s)"
+          .formatted(new HeadNoise(job).epsilonText(), Sheet.number(rules.delta()));
+    }
     double sigma =
         Accountant.leastNoise(rules.epsilon(), rules.delta(), 1, job.rounds() + 1)
             .orElse(Accountant.MAX_NOISE);

@@ -3,7 +3,6 @@ package io.tributary.coordinator.internal.scheduling;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.Members;
-import io.tributary.common.program.Payload;
 import io.tributary.common.program.Release;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.receipts.LogEntry;
@@ -59,8 +58,7 @@ final class JobFit {
               .formatted(sites, most));
     }
     long stateBytes = RoundProgram.of(job).stateValues() * Float.BYTES;
-    long sumBytes =
-        RoundProgram.of(job).release(Payload.HEAD_SUMS).map(Release::maxBytes).orElse(0L);
+    long sumBytes = RoundProgram.of(job).headSums().map(Release::maxBytes).orElse(0L);
     double diskBytes =
         (double) Math.max(updateBytes, sumBytes) * sites
             + (double) modelBytes * MODELS_ON_DISK

@@ -62,6 +62,7 @@ public record SiteVersion(List<String> capabilities) {
               "data.whole-image, data.window and data.patient-ids",
               SiteVersion::statesImageKeys),
           new Need(Caller.MIN_PASSES, TunedDefaults::spreadsPasses),
+          new Need(Caller.NOISY_HEADS, "local.head: noisy", Exchanges::areNoisy),
           new Need(Caller.SOLVED_HEADS, "local.head: solved", Exchanges::areIn),
           new Need(Caller.CORRECTIONS, JobSpec::correctsExternally),
           new Need(Caller.TEXT_TASKS, JobSpec::readsAnnotations),

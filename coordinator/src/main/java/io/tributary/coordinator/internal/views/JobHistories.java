@@ -1,5 +1,6 @@
 package io.tributary.coordinator.internal.views;
 
+import io.tributary.common.config.Kinds;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.history.DpSgd;
 import io.tributary.common.history.Histories;
@@ -26,9 +27,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -171,7 +174,7 @@ public final class JobHistories {
         < rounds) { // the newest round gets its record once it is evaluated
       contributors(job, rounds).forEach(site -> sites.merge(site, 1, Integer::sum));
     }
-    return settings(job)
+    return withReports(settings(job), records, own, sites.keySet())
         .at(
             rounds,
             new TrainingJob.Sites(
@@ -180,6 +183,40 @@ public final class JobHistories {
                 .filter(scored -> scored.loss() != null)
                 .map(scored -> evaluation(job, scored))
                 .orElse(null));
+  }
+
+  /** A claim that would make the model look more private needs the report of every contributor. */
+  private static TrainingJob withReports(
+      TrainingJob job,
+      List<RoundRecord> records,
+      Optional<RoundRecord> own,
+      Set<String> contributors) {
+    DpSgd promise = job.dpSgd();
+    if (promise == null) {
+      return job;
+    }
+    Optional<RoundRecord.Privacy> ofAll =
+        own.map(RoundRecord::heldOut)
+            .filter(
+                scored ->
+                    scored.sites().stream()
+                        .filter(site -> site.loss() != null)
+                        .map(RoundRecord.SiteLoss::site)
+                        .collect(Collectors.toSet())
+                        .containsAll(contributors))
+            .map(RoundRecord.HeldOut::privacy);
+    boolean rows =
+        records.stream()
+            .map(RoundRecord::heldOut)
+            .anyMatch(
+                scored ->
+                    scored != null && scored.privacy() != null && !scored.privacy().persons());
+    return Kinds.with(
+        job,
+        "dp-sgd",
+        promise.reported(
+            rows || ofAll.isPresent() ? !rows : null,
+            ofAll.map(RoundRecord.Privacy::renyiCosts).orElse(null)));
   }
 
   private Stream<String> contributors(JobRow job, int sequence) {
@@ -203,6 +240,13 @@ public final class JobHistories {
       values.put("rmse", scores.rmse());
       values.put("r_squared", scores.r2());
       values.put("pearsonr", scores.pearson());
+    }
+    RoundRecord.Privacy noisy = scored.privacy();
+    if (noisy != null && noisy.value() != null) {
+      String name = noisy.metric().replace('-', '_');
+      values.put(name, noisy.value());
+      values.put(name + "_lower_95", noisy.interval().lower());
+      values.put(name + "_upper_95", noisy.interval().upper());
     }
     values.values().removeIf(value -> value == null || !Double.isFinite(value));
     long sites = scored.sites().stream().filter(site -> site.loss() != null).count();

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 public final class ShownLoss {
   private ShownLoss() {}
 
-  /** Whether differential privacy adds noise to the job's loss, and leaves it no other score. */
+  /** Whether differential privacy adds noise to the job's loss, and withholds its exact scores. */
   public static boolean isNoisy(JobSpec job) {
     return job.protectsRecords() && !job.evaluatesOnTest();
   }

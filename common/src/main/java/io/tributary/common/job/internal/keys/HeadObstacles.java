@@ -13,11 +13,9 @@ import io.tributary.common.head.LastLayer;
 import io.tributary.common.job.DataRules;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.ModelSpec;
-import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.model.TuningRules;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /** What rules out a solved head, whatever {@code local.head} says. */
 public record HeadObstacles(
@@ -27,7 +25,6 @@ public record HeadObstacles(
     UpdateRules update,
     AggregationRules aggregation,
     ServerRules server,
-    @Nullable PrivacyRules privacy,
     Algorithm algorithm) {
   public static Optional<String> in(JobSpec job) {
     return job.rounds() == 0
@@ -39,7 +36,6 @@ public record HeadObstacles(
                 job.update(),
                 job.aggregation(),
                 job.server(),
-                job.privacy(),
                 job.algorithmUsed())
             .first();
   }
@@ -56,8 +52,7 @@ public record HeadObstacles(
           model.base() != null && model.base().classifier()
               ? "solving would discard the checkpoint's own head"
               : "the job puts no new head on a pretrained model";
-    } else if (privacy != null && privacy.protect() == PrivacyRules.Protect.RECORD) {
-      why = "privacy.protect is record, and the sums of a solve have no noise";
+
     } else if (size > HeadShape.MAX_COEFFICIENTS) {
       why =
           "it has %s weights, and at most %s are solved"
@@ -94,6 +89,6 @@ public record HeadObstacles(
   /** Returns the error for a job that asks for a solved head in vain. */
   public static String refusal(JobSpec job) {
     return "local.head is solved, but the head cannot be solved, because %s: change one of them, or see docs/design/solved-head.md"
-        .formatted(in(job).orElseThrow());
+        .formatted(in(job).orElse("privacy.protect is record, which needs local.head: noisy"));
   }
 }

@@ -1,0 +1,140 @@
+package io.tributary.client.internal.privacy;
+
+import io.tributary.client.internal.home.SpendFile;
+import io.tributary.client.internal.home.SpendFile.Line;
+import io.tributary.client.internal.home.SpendFile.Plan;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.privacy.Accountant;
+import io.tributary.common.receipts.LogEntry;
+import io.tributary.common.wire.TaskId;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** The lines of one run, added up. */
+final class RunSpending {
+  private record Step(double rate, double sigma) {}
+
+  final Map<Step, Double> steps = new HashMap<>();
+  final Map<String, Line> judged = new HashMap<>(); // by model
+  Plan plan; // null for lines that were added by hand
+  Line lastUpdate;
+  long updates;
+  long missing;
+  double judging; // its cost at order 1
+  int round; // the newest that is behind it
+
+  int chargedThrough; // the newest round or exchange that has a line
+  int savedHalves; // of evaluations, for a score
+
+  void add(Line line) {
+    switch (line.kind()) {
+      case Line.TRAIN -> {
+        updates++;
+        lastUpdate = line;
+        steps.merge(new Step(line.rate(), line.sigma()), (double) line.steps(), Double::sum);
+      }
+      case Line.JUDGE -> {
+        judged.put(line.model(), line);
+        savedHalves = line.score() != null && line.score().sigma() == 0 ? savedHalves + 1 : 0;
+        judging += Accountant.cost(1, line.sigma(), 1);
+      }
+      case Line.MISSING -> {
+        missing += line.rounds();
+        if (line.judgeSigma() != null) {
+          savedHalves = 0; // a lost evaluation may have used them
+        }
+        steps.merge(
+            new Step(line.rate(), line.sigma()),
+            (double) line.steps() * line.rounds(),
+            Double::sum);
+        judging +=
+            line.judgeSigma() == null
+                ? 0
+                : line.rounds() * Accountant.cost(1, line.judgeSigma(), 1);
+      }
+      default -> throw new IllegalArgumentException("a line is of kind " + line.kind());
+    }
+    if (line.round() != null && !line.kind().equals(Line.JUDGE)) {
+      chargedThrough = Math.max(chargedThrough, line.round());
+    }
+    round = Math.max(round, line.round() == null ? 0 : line.round());
+  }
+
+  double training(int order) {
+    return steps.entrySet().stream()
+        .mapToDouble(
+            each ->
+                each.getValue()
+                    * Accountant.cost(each.getKey().rate(), each.getKey().sigma(), order))
+        .sum();
+  }
+
+  /** A record stands on one side in a run. */
+  double spent(int order) {
+    return Math.max(training(order), judging * order);
+  }
+
+  /** With so many more rounds of a plan, and the evaluations before and after them. */
+  double with(Plan by, int rounds, int order) {
+    long judgings = Math.max(0, Math.min(rounds + 1, by.evaluations() - evaluations()));
+    return Math.max(
+        training(order) + by.costOfLast(rounds, order),
+        judging * order + judgings * Accountant.cost(1, by.judgeSigma(), order));
+  }
+
+  boolean hasNoisyHead() {
+    return plan != null && plan.sums() != null;
+  }
+
+  /** A missing round stands for an evaluation too, but a noisy head's have lines of their own. */
+  long evaluations() {
+    return judged.size() + (hasNoisyHead() ? 0 : missing);
+  }
+
+  /** What is spent if no other site's noise can be relied on. */
+  double spentWithoutTrust(int order) {
+    if (!hasNoisyHead()) {
+      return spent(order);
+    }
+    SpendFile.Sums sums = plan.sums();
+    double more =
+        steps.getOrDefault(new Step(1, sums.sigma()), 0.0)
+            * (Accountant.cost(1, sums.ownSigma(), order)
+                - Accountant.cost(1, sums.sigma(), order));
+    return Math.max(training(order) + more, judging * order);
+  }
+
+  /**
+   * Returns the lines for a noisy head's lost releases. Its steps differ in cost, so all since the
+   * newest line count.
+   */
+  List<Line> lostLines(String name, long lostUploads, int lastSequence, int allEvaluations) {
+    List<Line> lines = new ArrayList<>();
+    for (int i = judged.size(); i < allEvaluations; i++) {
+      lines.add(
+          Kinds.with(
+              Line.judge(
+                  new TaskId(name, 0, 1, TaskId.Kind.EVALUATE),
+                  plan.judgeSigma(),
+                  LogEntry.NOTHING,
+                  0,
+                  0),
+              "model",
+              "lost-" + i));
+    }
+    int first = lastSequence - chargedThrough >= lostUploads ? chargedThrough + 1 : 1;
+    for (int sequence = first; lostUploads > 0 && sequence <= lastSequence; sequence++) {
+      int units = plan.sums().schedule().unitsOf(sequence);
+      lines.add(
+          Kinds.with(
+              units > 0
+                  ? Line.missing(name, 1, plan.sums().sigma(), 1, units, null)
+                  : Line.missing(name, 1, plan.sigma(), plan.rate(), plan.steps(), null),
+              "round",
+              sequence));
+    }
+    return lines;
+  }
+}

@@ -1,0 +1,35 @@
+package io.tributary.client.internal.task;
+
+import io.tributary.client.train.LocalEvaluation;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.job.AnswerSums;
+import io.tributary.common.wire.ClientMessages;
+import io.tributary.common.wire.TaskId;
+import io.tributary.common.wire.v1.Envelope;
+import io.tributary.common.wire.v1.PrivateReport;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** A site's answer to a task of evaluation. */
+@NullMarked
+public record SiteReport(LocalEvaluation evaluation, @Nullable PrivateReport privacy) {
+  Envelope message(TaskId task) {
+    if (evaluation.statistics() != null) {
+      return ClientMessages.statistics(task, ConfigReader.toCanonicalJson(evaluation.statistics()));
+    }
+    AnswerSums answers = evaluation.answers();
+    Envelope plain =
+        ClientMessages.report(
+            task,
+            evaluation.lossTotal(),
+            evaluation.exampleCount(),
+            answers.counts(),
+            answers.sums(),
+            answers.ranks());
+    return privacy == null
+        ? plain
+        : plain.toBuilder()
+            .setEvaluationReport(plain.getEvaluationReport().toBuilder().setPrivacy(privacy))
+            .build();
+  }
+}

@@ -1,0 +1,102 @@
+package io.tributary.common.exchange;
+
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.PrivacyRules;
+import io.tributary.common.privacy.Accountant;
+import java.math.BigDecimal;
+import java.util.Optional;
+
+/**
+ * How a job with a noisy head divides its epsilon. It follows from the job alone, so sites that
+ * share their noise know each other's.
+ */
+public record HeadNoise(JobSpec job) {
+  /** The head's share of the Rényi cost where adapters are trained too. */
+  private static final double BESIDE_ADAPTERS = 0.5;
+
+  /**
+   * A site's noise is then over 10 whole units wide. There, the term that Kairouz, Liu and Steinke
+   * (2021) add to the cost of a sum of discrete Gaussians is below the smallest double.
+   */
+  public static final double MIN_SIGMA = 0.2;
+
+  /** Returns the share of the Rényi cost that the exchanges get. */
+  public double share() {
+    return Exchanges.areAllOf(job) ? 1 : BESIDE_ADAPTERS;
+  }
+
+  /** Returns the order at which the job's epsilon is checked. */
+  public int order() {
+    return Accountant.budgetOrder(job.privacy().epsilon(), job.privacy().delta());
+  }
+
+  /** Returns the cost of all exchanges, if one unit has this noise. */
+  public double cost(double sigma, int order) {
+    NoisySchedule schedule = NoisySchedule.of(job);
+    return schedule.unitsIn(schedule.length()) * Accountant.cost(1, sigma, order);
+  }
+
+  /**
+   * Returns the least noise of one unit with which the exchanges keep to their share of an epsilon;
+   * infinite if none does.
+   */
+  public double sigma(double epsilon, double delta) {
+    int order = Accountant.budgetOrder(epsilon, delta);
+    double room = share() * Accountant.capacity(epsilon, delta, order);
+    return Accountant.leastNoise(sigma -> cost(sigma, order) <= room)
+        .orElse(Double.POSITIVE_INFINITY);
+  }
+
+  /** The same for the job's own epsilon. */
+  public double sigma() {
+    return sigma(job.privacy().epsilon(), job.privacy().delta());
+  }
+
+  /** Returns how many sites' noise protects a record. One site of a sum may betray its own. */
+  public int sharers() {
+    return Exchanges.shareNoise(job) ? job.round().quorum() - 1 : 1;
+  }
+
+  /** Returns the noise that a site adds itself, for a total that may exceed the job's. */
+  public double ownSigma(double total) {
+    double ofOthers = sigma() * sigma() * (sharers() - 1) / sharers();
+    return sharers() == 1 ? total : Math.max(MIN_SIGMA, Math.sqrt(total * total - ofOthers));
+  }
+
+  /** Returns the epsilon that a site's own noise gives, in whole hundredths. */
+  public double epsilonWithoutTrust() {
+    PrivacyRules rules = job.privacy();
+    if (sharers() == 1 || Double.isInfinite(sigma())) {
+      return rules.epsilon();
+    }
+    double own = ownSigma(sigma());
+    int checked = order();
+    // The adapters' cost is known only at that order, and is no higher at a lower one.
+    double adapters = (1 - share()) * Accountant.capacity(rules.epsilon(), rules.delta(), checked);
+    double epsilon =
+        Accountant.epsilon(
+            order -> order > checked ? Double.POSITIVE_INFINITY : cost(own, order) + adapters,
+            rules.delta());
+    return Math.max(rules.epsilon(), Math.ceil(100 * epsilon) / 100);
+  }
+
+  /** States both epsilons of a job that shares its noise. */
+  public Optional<String> trust() {
+    return sharers() == 1
+        ? Optional.empty()
+        : Optional.of(
+            "The sites share their noise. Epsilon %s holds only if secure aggregation holds, and %d sites of each sum add their noise and keep it secret. Without that trust, epsilon is %s."
+                .formatted(job.privacy().epsilon(), sharers(), epsilonWithoutTrust()));
+  }
+
+  /** Returns the epsilon of any private job in a few words. */
+  public String epsilonText() {
+    return "epsilon "
+        + BigDecimal.valueOf(job.privacy().epsilon()).stripTrailingZeros().toPlainString()
+        + (sharers() == 1
+            ? ""
+            : " with trust in the sites that share the noise, and "
+                + epsilonWithoutTrust()
+                + " without");
+  }
+}

@@ -1,0 +1,14 @@
+package io.tributary.common.head;
+
+/** What a private exchange sums over a site's records. The order is stored. */
+public enum NoisyQuery {
+  /** What {@link #CENTRE} sums, and then the targets. */
+  CENSUS,
+  /** A vector's direction from the centre, and the logarithm of its distance. */
+  CENTRE,
+  /** The squared error of the predictions, for several multiples of the head. */
+  SCALE,
+  GRADIENT,
+  /** Each output's residual, and then its curvature. */
+  BIAS
+}

@@ -1,0 +1,140 @@
+package io.tributary.common.program;
+
+import io.tributary.common.analysis.SumFormat;
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.exchange.HeadState;
+import io.tributary.common.exchange.NoisySchedule;
+import io.tributary.common.exchange.SolverState;
+import io.tributary.common.exchange.Stage;
+import io.tributary.common.head.HeadSolver;
+import io.tributary.common.head.LastLayer;
+import io.tributary.common.head.NoisyHeadSolver;
+import io.tributary.common.head.NoisyHeadSums;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Objective;
+import io.tributary.common.masks.SummedValues;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Solves a head from the sites' noisy sums, trains any adapters by DP-SGD, and calibrates the head.
+ */
+public record NoisyHeadProgram(JobSpec job) implements RoundProgram {
+  private static final int STATE_FORMAT = 1;
+
+  @Override
+  public List<Release> releases() {
+    Release sums =
+        new Release(
+            Payload.NOISY_HEAD_SUMS, NoisySchedule.of(job).exchanges(), values(true).bytes());
+    return Exchanges.areAllOf(job)
+        ? List.of(sums)
+        : List.of(new TrainingProgram(job).releases().get(0), sums);
+  }
+
+  @Override
+  public int maxSequence() {
+    return NoisySchedule.of(job).length();
+  }
+
+  @Override
+  public int maxSites() {
+    return new SolvingProgram(job).maxSites();
+  }
+
+  @Override
+  public long stateValues() {
+    return stateOf(newSolver()).length();
+  }
+
+  public SumFormat format() {
+    return new SumFormat(maxSites());
+  }
+
+  private SummedValues values(boolean census) {
+    return new SummedValues(
+        format().masks(),
+        format().values(NoisyHeadSums.wordCount(Exchanges.layer(job).shape(), census)));
+  }
+
+  /** Noise hides the difference of two sums, so each exchange takes whoever is there. */
+  @Override
+  public RoundStep step(int sequence, Stage stage) {
+    return stage.isExchange()
+        ? RoundStep.ofSums(
+            sequence,
+            stage,
+            Payload.NOISY_HEAD_SUMS,
+            values(stage.isCensus()),
+            new RoundStep.Present(maxSites()))
+        : new TrainingProgram(job).step(sequence, stage);
+  }
+
+  @Override
+  public Position after(int sequence, Checkpoint checkpoint) throws IOException {
+    NoisySchedule schedule = NoisySchedule.of(job);
+    Stage next = schedule.stage(sequence + 1, job.rounds());
+    if (next.isExchange()) {
+      NoisyHeadSolver solver = solverAt(checkpoint);
+      next = next.asking(solver.query(), solver.standardization().values());
+    }
+    boolean endsSolve = schedule.unitsOf(sequence) > 0 && next.exchange() <= 1;
+    return new Position(
+        step(sequence + 1, next),
+        endsSolve
+            ? Optional.of(
+                new HeadState.Solve(
+                    HeadSolver.Phase.SOLVED, schedule.stage(sequence, job.rounds()).exchange(), 0))
+            : Optional.empty(),
+        Optional.empty());
+  }
+
+  @Override
+  public Written advance(RoundStep step, Checkpoint from, Uploads uploads, Path model, Path state)
+      throws IOException {
+    NoisyHeadSolver solver = solverAt(from);
+    if (!step.isExchange()) {
+      Written trained = uploads.aggregate(job.serverStep(step.round(), Optional.empty(), state));
+      return new Written(trained.model(), stateOf(solver).write(state));
+    }
+    LastLayer layer = Exchanges.layer(job);
+    NoisyHeadSums total =
+        NoisyHeadSums.read(
+            layer.shape(), step.stage().isCensus(), format().join(uploads.total().orElseThrow()));
+    long checksum =
+        layer.rewrite(
+            from.model(),
+            model,
+            offered -> {
+              float[] head = solver.next(offered, total);
+              SolverState.requireFinite(head);
+              return head;
+            });
+    return new Written(checksum, stateOf(solver).write(state));
+  }
+
+  private NoisyHeadSolver newSolver() {
+    return new NoisyHeadSolver(
+        Exchanges.layer(job).shape(),
+        job.objective() == Objective.TOKEN_CLASSIFICATION,
+        job.model().initialWeights() != null,
+        NoisySchedule.of(job).exchanges());
+  }
+
+  private NoisyHeadSolver solverAt(Checkpoint checkpoint) throws IOException {
+    NoisyHeadSolver solver = newSolver();
+    stateOf(solver).load(checkpoint.state());
+    return solver;
+  }
+
+  private static SolverState stateOf(NoisyHeadSolver solver) {
+    return fields -> {
+      if (fields.count(STATE_FORMAT) != STATE_FORMAT) {
+        throw new IOException("the state of the head's solver is of a newer version of Tributary");
+      }
+      solver.store(fields);
+    };
+  }
+}

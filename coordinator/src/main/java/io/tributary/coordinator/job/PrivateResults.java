@@ -1,0 +1,118 @@
+package io.tributary.coordinator.job;
+
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Scores;
+import io.tributary.common.job.internal.PrivateScore;
+import io.tributary.common.model.KebabCase;
+import io.tributary.common.privacy.Accountant;
+import io.tributary.common.scores.Interval;
+import io.tributary.coordinator.round.HeldOutLoss;
+import java.math.BigDecimal;
+import java.math.MathContext;
+import java.math.RoundingMode;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** Adds up what the sites of a private job report beside their losses, and says it in words. */
+@NullMarked
+public final class PrivateResults {
+  private static final double Z = 1.959963984540054;
+  private static final MathContext UPWARDS = new MathContext(4, RoundingMode.CEILING);
+
+  private PrivateResults() {}
+
+  /** Without a quorum of reports, there is no score. */
+  static RoundRecord.@Nullable Privacy of(
+      JobSpec job, List<HeldOutLoss> reports, boolean hasQuorum) {
+    if (reports.isEmpty() || reports.stream().anyMatch(report -> report.privacy() == null)) {
+      return null;
+    }
+    boolean persons = reports.stream().allMatch(report -> report.privacy().getPersons());
+    List<HeldOutLoss> scored =
+        reports.stream().filter(report -> report.privacy().getScoreNoise() > 0).toList();
+    if (scored.isEmpty() || !hasQuorum) {
+      return new RoundRecord.Privacy(persons, null, null, null, costs(reports));
+    }
+    double records = scored.stream().mapToDouble(report -> (double) report.exampleCount()).sum();
+    double share =
+        Math.max(
+            0,
+            Math.min(
+                1,
+                scored.stream().mapToDouble(report -> report.privacy().getScoreTotal()).sum()
+                    / records));
+    Interval shares =
+        interval(
+            share,
+            records,
+            scored.stream()
+                .mapToDouble(report -> Math.pow(report.privacy().getScoreNoise(), 2))
+                .sum());
+    PrivateScore score = PrivateScore.of(job);
+    return new RoundRecord.Privacy(
+        persons,
+        KebabCase.of(score),
+        score.value(job, share),
+        new Interval(score.value(job, shares.lower()), score.value(job, shares.upper())),
+        costs(reports));
+  }
+
+  /**
+   * Wilson's interval with the noise's variance added. No score from 0 to 1 varies more than a coin
+   * with its mean.
+   */
+  static Interval interval(double share, double records, double noiseVariance) {
+    double added = Z * Z / records;
+    double half =
+        Z
+            * Math.sqrt(
+                (share * (1 - share) + added / 4 + (1 + added) * noiseVariance / records)
+                    / records);
+    return new Interval(
+        Math.max(0, (share + added / 2 - half) / (1 + added)),
+        Math.min(1, (share + added / 2 + half) / (1 + added)));
+  }
+
+  private static @Nullable List<Double> costs(List<HeldOutLoss> reports) {
+    int orders = Accountant.ORDERS.size();
+    return reports.stream().anyMatch(report -> report.privacy().getRenyiCostsCount() != orders)
+        ? null
+        : IntStream.range(0, orders)
+            .mapToDouble(
+                i ->
+                    reports.stream()
+                        .mapToDouble(report -> report.privacy().getRenyiCosts(i))
+                        .max()
+                        .orElseThrow())
+            .mapToObj(cost -> BigDecimal.valueOf(cost).round(UPWARDS).doubleValue())
+            .toList();
+  }
+
+  /** Returns the part of a record that has a noisy score. */
+  public static Optional<RoundRecord.Privacy> scoreIn(Optional<RoundRecord> record) {
+    return record
+        .map(RoundRecord::heldOut)
+        .map(RoundRecord.HeldOut::privacy)
+        .filter(found -> found.value() != null);
+  }
+
+  /** Gives the score of a job's newest record if it has one, and says how to read its losses. */
+  public static String remark(JobSpec job, Optional<RoundRecord> newest) {
+    return scoreIn(newest)
+            .map(
+                found ->
+                    "On the validation records, the %s is %s. The interval includes the noise. "
+                        .formatted(
+                            PrivateScore.of(job).title(job),
+                            Scores.shown(found.value(), found.interval())))
+            .orElse("")
+        + String.format(
+            Locale.ROOT,
+            "The loss is capped at %.2f for each record, so it can look better than a plain job's. It has noise, most of all at small sites. For exact scores, run `tributary evaluate` on data of your own.",
+            PrivateScore.maxLoss(job));
+  }
+}

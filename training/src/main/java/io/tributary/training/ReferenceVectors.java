@@ -1,0 +1,82 @@
+package io.tributary.training;
+
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.head.HeadShape;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.HeadRules;
+import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.model.VisionRules;
+import io.tributary.common.privacy.NoisySum;
+import io.tributary.training.engine.BatchImage;
+import io.tributary.training.engine.HeadEncoder;
+import io.tributary.training.engine.TokenBatch;
+import io.tributary.training.pretrained.BaseTokenizers;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * What the encoder makes of public inputs. A coordinator has no engine, so the sites compute it.
+ */
+@NullMarked
+final class ReferenceVectors {
+  private ReferenceVectors() {}
+
+  /**
+   * Returns the length of an invented record's vector, and then the vector of each class's name.
+   * The names get zeros, unless a sentence model reads single texts.
+   */
+  static double[] of(JobSpec job, HeadEncoder encoder, float[] parameters) {
+    TextModelConfig config = job.model().textConfig();
+    HeadShape shape = Exchanges.layer(job).shape();
+    Function<String, float[]> encode =
+        text -> encoder.vectors(parameters, batch(config, text), shape.width()).get(0);
+    double[] references = new double[1 + shape.outputs() * shape.width()];
+    references[0] =
+        Math.sqrt(NoisySum.squares(encode.apply("This is an example."), 0, shape.width()));
+    List<String> names = job.data().classNames();
+    if (names != null
+        && config.head().pooling() == HeadRules.Pooling.MEAN
+        && config.head().pairs() == null) {
+      for (int output = 0; output < shape.outputs(); output++) {
+        float[] vector =
+            encode.apply(names.get(output).replaceAll("_|(?<=\\p{Ll})(?=\\p{Lu})", " "));
+        for (int i = 0; i < vector.length; i++) {
+          references[1 + output * vector.length + i] = vector[i];
+        }
+      }
+    }
+    return references;
+  }
+
+  private static TokenBatch batch(TextModelConfig config, String text) {
+    TokenBatch one = TokenBatch.of(config, 1);
+    one.clear();
+    Optional<VisionRules> vision = VisionRules.of(config);
+    if (vision.isPresent()) {
+      one.setImage(0, BatchImage.invented(vision.get()));
+      one.setLabel(0, 0);
+      return one;
+    }
+    int[] tokens =
+        BaseTokenizers.with(
+            config.base(),
+            tokenizer ->
+                Stream.of(tokenizer.prefix(), tokenizer.encode(text), tokenizer.suffix())
+                    .flatMapToInt(IntStream::of)
+                    .limit(one.length())
+                    .toArray());
+    for (int at = 0; at < tokens.length; at++) {
+      one.setInput(0, at, tokens[at]);
+    }
+    if (config.head().perToken()) {
+      one.setTarget(0, tokens.length / 2, 0);
+    } else {
+      one.setLabel(0, 0);
+    }
+    return one;
+  }
+}
