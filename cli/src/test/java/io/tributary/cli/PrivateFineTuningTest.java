@@ -1,6 +1,7 @@
 package io.tributary.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tributary.client.data.DataSource;
 import io.tributary.client.train.EvaluationTask;
@@ -8,6 +9,7 @@ import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.TaskControl;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.exchange.PrivateOutlook;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.ModelDirectory;
@@ -136,5 +138,46 @@ class PrivateFineTuningTest {
 
     @Override
     public void checkNotCancelled() {}
+  }
+
+  @Test
+  @Tag("slow")
+  void aClassifierSolvesItsHeadAndStillExportsAsAnAdapter(@TempDir Path out) throws IOException {
+    here.write(
+        "head.yaml",
+        "{name: a, model: {from: llama}, data: {classes: [bad, good]}, privacy: {" + DP_SGD + "}}");
+    assertThat(
+            here.run(
+                0,
+                "simulate --job ~head.yaml --data ~classes --test ~classes/a.csv --out "
+                    + out.resolve("run")))
+        .contains(
+            "a frozen base with a head that is solved from noisy sums",
+            "The interval includes the noise",
+            "right for 150 of 150")
+        .doesNotContain("unread", "next to nothing");
+    here.run(
+        0,
+        "model export --model %s --format peft --out %s"
+            .formatted(out.resolve("run"), out.resolve("adapter")));
+    assertThat(out.resolve("adapter/adapter_model.safetensors")).exists();
+    assertThat(out.resolve("adapter/README.md")).content().contains("accuracy_lower_95");
+  }
+
+  @Test
+  void onlyANoisyHeadCanShareItsNoise() {
+    assertThatThrownBy(() -> job("", "privacy: {" + DP_SGD + ", masked: true, shared-noise: true}"))
+        .hasMessageContaining("local steps cannot share their noise");
+    assertThatThrownBy(
+            () -> job("", "data: {classes: [a, b]}, privacy: {" + DP_SGD + ", shared-noise: true}"))
+        .hasMessageContaining("privacy.masked: true");
+  }
+
+  @Test
+  void sitesWithOneRecordAreToldThatTheyCannotLearn() throws IOException {
+    JobSpec job = job("", "privacy: {" + DP_SGD + "}");
+    assertThat(PrivateOutlook.warning(job, List.of(1L, 1L)).orElseThrow())
+        .contains("only one record");
+    assertThat(PrivateOutlook.warning(job, List.of(1L, 300L))).isEmpty();
   }
 }

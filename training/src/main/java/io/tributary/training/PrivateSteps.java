@@ -43,6 +43,8 @@ public final class PrivateSteps {
   /** A trial costs as much as a few dozen short texts. */
   private static final int RECORDS_PER_TRIAL = 512;
 
+  private static final int ROWS_AHEAD = 32;
+
   private final JobSpec job;
   private final RecordModel model;
   private final int[][] records;
@@ -146,6 +148,7 @@ public final class PrivateSteps {
       if (encodes && place % RECORDS_PER_TRIAL == 0) {
         model.trial(false);
       }
+      lookAhead(place);
       sums.add(HeadRecord.join(IntStream.of(records[place]).mapToObj(this::headInputs).toList()));
       progress.accept(place + 1L);
     }
@@ -155,6 +158,13 @@ public final class PrivateSteps {
     return DoubleStream.concat(
             Arrays.stream(sums.withNoise(sigma, outer)), Arrays.stream(references))
         .toArray();
+  }
+
+  private void lookAhead(int place) {
+    model.expect(
+        Arrays.stream(records, place, records.length)
+            .flatMapToInt(IntStream::of)
+            .limit(ROWS_AHEAD));
   }
 
   private HeadRecord headInputs(int row) {
@@ -189,6 +199,7 @@ public final class PrivateSteps {
       if (place % RECORDS_PER_TRIAL == 0) {
         model.trial(false);
       }
+      lookAhead(place);
       SecretStream own = inner.at(1L + place);
       double total = 0;
       double shares = 0;

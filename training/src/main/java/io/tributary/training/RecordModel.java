@@ -5,6 +5,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.privacy.NoisySum;
 import io.tributary.common.tensor.Layout;
 import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
 
 /**
  * A model that computes one row or text of a site at a time, for {@link PrivateSteps}. What it
@@ -64,4 +65,7 @@ public interface RecordModel {
   default double[] references(JobSpec job) {
     throw new UnsupportedOperationException("this model has no head to solve");
   }
+
+  /** Names the rows that are read next, which it may encode together. That changes no result. */
+  default void expect(IntStream rows) {}
 }

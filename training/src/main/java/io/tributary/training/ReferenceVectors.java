@@ -8,8 +8,8 @@ import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.VisionRules;
 import io.tributary.common.privacy.NoisySum;
 import io.tributary.training.engine.BatchImage;
-import io.tributary.training.engine.HeadEncoder;
 import io.tributary.training.engine.TokenBatch;
+import io.tributary.training.frozen.HeadVectors;
 import io.tributary.training.pretrained.BaseTokenizers;
 import java.util.List;
 import java.util.Optional;
@@ -29,11 +29,11 @@ final class ReferenceVectors {
    * Returns the length of an invented record's vector, and then the vector of each class's name.
    * The names get zeros, unless a sentence model reads single texts.
    */
-  static double[] of(JobSpec job, HeadEncoder encoder, float[] parameters) {
+  static double[] of(JobSpec job, HeadVectors cached) {
     TextModelConfig config = job.model().textConfig();
     HeadShape shape = Exchanges.layer(job).shape();
     Function<String, float[]> encode =
-        text -> encoder.vectors(parameters, batch(config, text), shape.width()).get(0);
+        text -> cached.inputs(batch(config, text), 1).vectors().get(0);
     double[] references = new double[1 + shape.outputs() * shape.width()];
     references[0] =
         Math.sqrt(NoisySum.squares(encode.apply("This is an example."), 0, shape.width()));
@@ -56,24 +56,27 @@ final class ReferenceVectors {
     TokenBatch one = TokenBatch.of(config, 1);
     one.clear();
     Optional<VisionRules> vision = VisionRules.of(config);
+    int middle = 0;
     if (vision.isPresent()) {
-      one.setImage(0, BatchImage.invented(vision.get()));
-      one.setLabel(0, 0);
-      return one;
-    }
-    int[] tokens =
-        BaseTokenizers.with(
-            config.base(),
-            tokenizer ->
-                Stream.of(tokenizer.prefix(), tokenizer.encode(text), tokenizer.suffix())
-                    .flatMapToInt(IntStream::of)
-                    .limit(one.length())
-                    .toArray());
-    for (int at = 0; at < tokens.length; at++) {
-      one.setInput(0, at, tokens[at]);
+      one.setImage(0, new BatchImage(BatchImage.invented(vision.get()).pixels(), 0L));
+    } else {
+      int[] tokens =
+          BaseTokenizers.with(
+              config.base(),
+              tokenizer ->
+                  Stream.of(tokenizer.prefix(), tokenizer.encode(text), tokenizer.suffix())
+                      .flatMapToInt(IntStream::of)
+                      .limit(one.length())
+                      .toArray());
+      for (int at = 0; at < tokens.length; at++) {
+        one.setInput(0, at, tokens[at]);
+      }
+      middle = tokens.length / 2;
     }
     if (config.head().perToken()) {
-      one.setTarget(0, tokens.length / 2, 0);
+      one.setTarget(0, middle, 0);
+    } else if (config.head().realTargets()) {
+      one.setValues(0, new float[config.head().classes()]);
     } else {
       one.setLabel(0, 0);
     }

@@ -12,7 +12,6 @@ import io.tributary.common.tensor.Layout;
 import io.tributary.training.backend.GpuFullException;
 import io.tributary.training.engine.BatchImage;
 import io.tributary.training.engine.ClassWeights;
-import io.tributary.training.engine.HeadEncoder;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.RecordExamples;
@@ -29,6 +28,7 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -184,6 +184,18 @@ final class TextRecordModel implements RecordModel {
   }
 
   @Override
+  public void expect(IntStream rows) {
+    cached.ifPresent(vectors -> vectors.expect(() -> rows.mapToObj(this::lastWindow).toList()));
+  }
+
+  private TokenBatch lastWindow(int text) {
+    TokenBatch one = TokenBatch.of(config, 1);
+    one.clear();
+    texts.fill(text, true, new SplittableRandom(0), one, () -> {});
+    return one;
+  }
+
+  @Override
   public HeadRecord headInputs(int text) {
     TokenBatch one = TokenBatch.of(config, 1);
     List<HeadRecord> windows = new ArrayList<>();
@@ -202,7 +214,7 @@ final class TextRecordModel implements RecordModel {
 
   @Override
   public double[] references(JobSpec job) {
-    return ReferenceVectors.of(job, (HeadEncoder) model, parameters);
+    return ReferenceVectors.of(job, cached.orElseThrow());
   }
 
   /** As an error it would end the task, and so betray that a long text was drawn. */

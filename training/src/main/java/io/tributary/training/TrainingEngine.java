@@ -310,7 +310,13 @@ public final class TrainingEngine implements AutoCloseable {
     ClassWeights weights = classWeights(job().local());
     if (Exchanges.areNoisy(job)) {
       HeadVectors cached =
-          kept("head vectors", new Object(), () -> headVectors(base), HeadVectors::close);
+          kept(
+              "head vectors",
+              new Object(),
+              () ->
+                  new HeadVectors(
+                      config, (HeadEncoder) trainingEngine(EVALUATION_BATCH), base, true),
+              HeadVectors::close);
       return new TextRecordModel(
           config,
           trainingEngine(EVALUATION_BATCH),

@@ -13,6 +13,7 @@ import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Objective;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.privacy.NoisySum;
@@ -158,10 +159,12 @@ class PrivateRecordsTest {
     JobSpec job = job(model);
     Layout layout = job.modelConfig().layout();
     float[] gradient = new float[layout.parameterCount()];
+    double loss;
     if (job.modelConfig() instanceof TableConfig table) { // one plain step of rate 1
       ScaledRows one =
           new ScaledRows(
               1, (row, into) -> System.arraycopy(new float[] {2.5f / 4.5f, 1, 1}, 0, into, 0, 3));
+      loss = new TableEngine(table, weights(job)).evaluate(one, done -> {}).totalLoss();
       gradient =
           layout.trainableDelta(
               new TableEngine(table, weights(job))
@@ -173,11 +176,16 @@ class PrivateRecordsTest {
       IntStream.range(0, 12).forEach(i -> one.setInput(0, i, "the question".charAt(i)));
       one.setLabel(0, 1);
       try (LanguageModelEngine whole = ModelEngines.open(job.model().textConfig(), 1, true)) {
-        whole.lossAndGradient(weights(job), one, gradient);
+        loss = whole.lossAndGradient(weights(job), one, gradient);
       }
     }
     NoisySum expected = new NoisySum(layout.trainableCount(), 1, 1);
-    expected.addRecord(layout, gradient);
+    double right = Math.exp(-loss);
+    expected.addRecord(
+        layout,
+        gradient,
+        1,
+        job.objective() == Objective.CLASSIFICATION ? (1 - right) / Math.max(right, 1 - right) : 1);
     assertThat(clipped(job, data(job, ROWS, ""), 1))
         .containsExactly(expected.exact(), within(1e-5));
   }

@@ -28,7 +28,8 @@ public record Stage(Kind kind, int round, int exchange, List<Float> standardizat
     GRADIENT,
     CENTRE,
     SCALE,
-    BIAS
+    BIAS,
+    UNBIASED_GRADIENT
   }
 
   public static Stage training(int round) {
@@ -67,6 +68,7 @@ public record Stage(Kind kind, int round, int exchange, List<Float> standardizat
           case KIND_CENTRE -> Kind.CENTRE;
           case KIND_SCALE -> Kind.SCALE;
           case KIND_BIAS -> Kind.BIAS;
+          case KIND_UNBIASED_GRADIENT -> Kind.UNBIASED_GRADIENT;
           case KIND_UNSPECIFIED, UNRECOGNIZED ->
               throw new ProtocolException("the stage of a task is unknown");
         };

@@ -22,7 +22,7 @@ public final class ClippedSums {
   private static final double GRADIENT_NORM = 0.3;
 
   /** Most classes get far less of a record than the noise adds, and skipping them saves time. */
-  private static final double NEGLIGIBLE = 1e-3;
+  private static final double NEGLIGIBLE = 1e-5;
 
   private final HeadShape shape;
   private final NoisyQuery query;
@@ -49,7 +49,7 @@ public final class ClippedSums {
           case CENSUS -> new double[1][shape.width() + 1 + shape.outputs()];
           case CENTRE -> new double[1][shape.width() + 1];
           case SCALE -> new double[1][MULTIPLES.size()];
-          case GRADIENT -> new double[shape.outputs()][shape.width() + 1];
+          case GRADIENT, UNBIASED_GRADIENT -> new double[shape.outputs()][shape.width() + 1];
           case BIAS -> new double[1][2 * shape.outputs()];
         };
   }
@@ -69,7 +69,7 @@ public final class ClippedSums {
   static double clippingNorm(HeadShape shape, boolean tags, NoisyQuery query) {
     double error = tags ? 3 : shape.loss() == HeadShape.Loss.SQUARED ? 2 : 1;
     return switch (query) {
-      case CENSUS, CENTRE -> 1;
+      case CENSUS, CENTRE, UNBIASED_GRADIENT -> 1;
       case GRADIENT -> GRADIENT_NORM;
       case SCALE -> error;
       case BIAS -> Math.sqrt(2) * error;
@@ -145,8 +145,21 @@ public final class ClippedSums {
       case SCALE -> new Product(errors(vector, targets));
       case GRADIENT ->
           new Product(residuals(logits(vector), targets), standardization.apply(vector));
+      case UNBIASED_GRADIENT -> unbiased(vector, targets);
       case BIAS -> new Product(residualsAndCurvatures(vector, targets));
     };
+  }
+
+  private Product unbiased(float[] vector, float[] targets) {
+    double[] answers = logits(vector);
+    double unusedLoss = shape.predict(answers, targets);
+    double[] input = standardization.apply(vector);
+    double largest =
+        Math.sqrt(
+            Dense.squares(input)
+                * (Dense.squares(answers) + 1 - 2 * Arrays.stream(answers).min().orElseThrow()));
+    Arrays.setAll(answers, i -> (answers[i] - targets[i]) / largest);
+    return new Product(answers, input);
   }
 
   private double[] position(float[] vector) {

@@ -6,13 +6,10 @@ import java.util.stream.IntStream;
 
 /** Gradient descent whose rate follows from the noise, so that no budget goes into trying rates. */
 final class NoisyDescent {
-  /** Above about this rate for a class's mean gradient, the steps overshoot. */
-  private static final double STABLE_RATE = 6;
 
   private static final double MAX_MOMENTUM = 0.85;
 
   private final HeadShape shape;
-  private final boolean tags;
 
   // The largest of each row so far. If a site is lost, the rows of its classes then nearly stand
   // still.
@@ -23,9 +20,9 @@ final class NoisyDescent {
   private final float[] previous;
   private double caution = 1;
 
-  NoisyDescent(HeadShape shape, boolean tags) {
+  NoisyDescent(HeadShape shape) {
     this.shape = shape;
-    this.tags = tags;
+
     this.records = new float[shape.outputs()];
     this.variances = new float[shape.outputs()];
     this.velocity = new float[shape.size()];
@@ -62,8 +59,9 @@ final class NoisyDescent {
    * stable, as at large sites, momentum makes up for it.
    *
    * @param logitNoise the deviation that the step's noise may add to a logit
+   * @param stable the highest rate for the mean gradient
    */
-  float[] step(NoisyHeadSums sums, double logitNoise) {
+  float[] step(NoisyHeadSums sums, double logitNoise, double stable) {
     float[] step = new float[shape.size()];
     for (int i = 0; i < step.length; i++) {
       step[i] = (float) sums.values[i];
@@ -73,13 +71,7 @@ final class NoisyDescent {
       caution *= 2; // the gradient has turned round, so the last step was too long
     }
     System.arraycopy(step, 0, previous, 0, step.length);
-    double stable =
-        STABLE_RATE
-            * switch (shape.loss()) {
-              case SOFTMAX -> tags ? 1.0 : shape.outputs();
-              case LOGISTIC -> 4.0;
-              case SQUARED -> 0.5;
-            };
+
     for (int row = 0; row < records.length; row++) {
       double wanted = logitNoise / Math.sqrt(variances[row]);
       double rate = Math.min(wanted, stable / records[row]) / caution;

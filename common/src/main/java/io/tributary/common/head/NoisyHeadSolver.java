@@ -28,6 +28,14 @@ public final class NoisyHeadSolver {
   /** Training records favour a sharp head, so sharpening must gain this much for each. */
   private static final double OVERFIT = 0.03;
 
+  /** With more records of each class, a head fits them no better than new ones. */
+  private static final double OVERFITTED_RECORDS = 100;
+
+  // Clipping costs more than it gains if a class has this share, or if the shares' noise is so
+  // slight.
+  private static final double DOMINANT = 0.75;
+  private static final double SLIGHT_NOISE = 0.002;
+
   private static final double MAX_SHIFT = 1.5;
 
   private final HeadShape shape;
@@ -40,6 +48,7 @@ public final class NoisyHeadSolver {
   private final float[] names; // as a standardized head
   private double scale = 1;
   private NoisyQuery query = NoisyQuery.CENSUS;
+  private NoisyQuery gradient = NoisyQuery.GRADIENT;
   private int done;
 
   /** A solver that continues starts from the model's own head. */
@@ -48,7 +57,7 @@ public final class NoisyHeadSolver {
     this.tags = tags;
     this.continues = continues;
     this.exchanges = exchanges;
-    this.descent = new NoisyDescent(shape, tags);
+    this.descent = new NoisyDescent(shape);
     this.centre = new float[shape.width()];
     this.means = new float[shape.outputs()];
     this.names = new float[shape.size()];
@@ -57,6 +66,7 @@ public final class NoisyHeadSolver {
   /** Writes or reads all that it knows. */
   public void store(StoredFields fields) throws IOException {
     query = fields.choice(query);
+    gradient = fields.choice(gradient);
     done = fields.count(done);
     scale = fields.real(scale);
     for (float[] values : List.of(centre, means, names)) {
@@ -78,7 +88,7 @@ public final class NoisyHeadSolver {
   public float[] next(float[] offered, NoisyHeadSums sums) {
     float[] head = offered.clone();
     int calibrated = ++done - (exchanges - CALIBRATION.size());
-    NoisyQuery following = NoisyQuery.GRADIENT;
+    NoisyQuery following = gradient;
     descent.observe(sums);
     switch (query) {
       case CENSUS -> {
@@ -87,8 +97,9 @@ public final class NoisyHeadSolver {
       }
       case CENTRE -> following = centreOrStart(head, sums, 1);
       case SCALE -> standardization().multiply(head, bestMultiple(sums, calibrated > 0));
-      case GRADIENT ->
-          standardization().add(head, descent.step(sums, logitNoise() / Math.sqrt(exchanges)));
+      case GRADIENT, UNBIASED_GRADIENT ->
+          standardization()
+              .add(head, descent.step(sums, logitNoise() / Math.sqrt(exchanges), stableRate()));
       case BIAS -> correctBiases(head, sums);
     }
     query = calibrated >= 0 && done < exchanges ? CALIBRATION.get(calibrated) : following;
@@ -106,6 +117,26 @@ public final class NoisyHeadSolver {
           case LOGISTIC -> 0.65;
           case SQUARED -> 0.2;
         };
+  }
+
+  /** Above about this rate, steps overshoot. Where one class dominates, the loss is flatter. */
+  private double stableRate() {
+    return switch (shape.loss()) {
+      case SOFTMAX ->
+          tags
+              ? 6
+              : 6
+                  * shape.outputs()
+                  * (gradient == NoisyQuery.GRADIENT
+                      ? 1
+                      : Math.max(2, Math.min(8, 0.5 / (1 - largestShare()))));
+      case LOGISTIC -> 24;
+      case SQUARED -> 3;
+    };
+  }
+
+  private double largestShare() {
+    return IntStream.range(0, means.length).mapToDouble(i -> means[i]).max().orElseThrow();
   }
 
   private void readCensus(NoisyHeadSums census) {
@@ -128,6 +159,11 @@ public final class NoisyHeadSolver {
               (shape.loss() == HeadShape.Loss.SQUARED
                   ? shrunk[i]
                   : Math.max(min, Math.min(1 - min, shrunk[i])));
+    }
+    if (shape.loss() == HeadShape.Loss.SOFTMAX
+        && !tags
+        && (largestShare() > DOMINANT || noise < SLIGHT_NOISE * even)) {
+      gradient = NoisyQuery.UNBIASED_GRADIENT;
     }
     readNames(census.references);
   }
@@ -178,7 +214,7 @@ public final class NoisyHeadSolver {
     if (!continues) {
       start(head);
     }
-    return continues || Dense.dot(names, names) > 0 ? NoisyQuery.SCALE : NoisyQuery.GRADIENT;
+    return continues || Dense.dot(names, names) > 0 ? NoisyQuery.SCALE : gradient;
   }
 
   private void start(float[] head) {
@@ -206,7 +242,9 @@ public final class NoisyHeadSolver {
     double margin = (calibrates ? 4 : 2) * Math.sqrt(sums.variance());
     double overfit =
         calibrates || continues
-            ? OVERFIT * sums.records() / ClippedSums.clippingNorm(shape, tags, NoisyQuery.SCALE)
+            ? OVERFIT
+                * Math.min(sums.records(), OVERFITTED_RECORDS * means.length)
+                / ClippedSums.clippingNorm(shape, tags, NoisyQuery.SCALE)
             : 0;
     double best = 1;
     double lowest = Double.POSITIVE_INFINITY;

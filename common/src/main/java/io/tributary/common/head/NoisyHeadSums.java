@@ -67,7 +67,7 @@ public final class NoisyHeadSums {
         i ->
             released[i]
                 * weights[
-                    query == NoisyQuery.GRADIENT && i < shape.size()
+                    query.isGradient() && i < shape.size()
                         ? i / (shape.width() + 1)
                         : shape.outputs()]);
     Arrays.setAll(sums.references, i -> i == 0 ? 1 : released[sums.values.length + i - 1]);

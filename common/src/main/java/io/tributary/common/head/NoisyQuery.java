@@ -10,5 +10,14 @@ public enum NoisyQuery {
   SCALE,
   GRADIENT,
   /** Each output's residual, and then its curvature. */
-  BIAS
+  BIAS,
+  /**
+   * A softmax's gradient, divided by the largest that any label could give. It is shorter than a
+   * clipped one, but keeps the risks true.
+   */
+  UNBIASED_GRADIENT;
+
+  boolean isGradient() {
+    return this == GRADIENT || this == UNBIASED_GRADIENT;
+  }
 }

@@ -3,6 +3,7 @@ package io.tributary.common.history;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelDescription;
@@ -53,7 +54,33 @@ class ModelHistoryTest {
             "base: none, trained from scratch",
             "trained by job a: 5 rounds, 2 sites (1 in every round), DP-SGD with epsilon 0.1, delta 1.0E-5",
             "trained by job b: 5 rounds, 2 sites (1 in every round), DP-SGD with epsilon 0.2, delta 1.0E-6",
-            "private: epsilon 0.3, delta 1.1E-5 for each record, over its 2 jobs together.");
+            "private: epsilon 0.3, delta 1.1E-5 for each record, over its 2 jobs together. It is not known whether a record is a person or a row.");
+  }
+
+  /** For three jobs of 35 Gaussian sums with noise 8.86, dp-accounting 0.7.0 gives 5.322. */
+  @Test
+  void jobsWhoseRenyiCostsAreKnownCostLessThanTheSumOfTheirEpsilons() {
+    ModelHistory history = SCRATCH;
+    for (String name : List.of("a", "b", "c")) {
+      TrainingJob job = noisy(name, 1, 3, 1e-5);
+      history =
+          history.then(
+              Kinds.with(
+                  job,
+                  "dp-sgd",
+                  job.dpSgd()
+                      .reported(
+                          true,
+                          Accountant.ORDERS.stream()
+                              .map(order -> 35 * order / (2 * 8.86 * 8.86))
+                              .toList())));
+    }
+    history = HistoryFile.parse(new HistoryFile(null, history).bytes(), "a copy").history();
+    assertThat(history.privacy().statement())
+        .startsWith("private: epsilon 5.33, delta 3.0E-5")
+        .endsWith("A record is a person.");
+    assertThat(history.then(noisy("unreported", 1, 2, 1e-5)).privacy().statement())
+        .contains("epsilon 7.33", "It is not known whether");
   }
 
   @Test

@@ -9,6 +9,8 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Random;
+import java.util.function.DoubleUnaryOperator;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -132,5 +134,25 @@ class PrivacyArithmeticTest {
                     c -> Math.pow(seen[c] - scale * expected[c], 2) / (scale * expected[c]))
                 .sum())
         .isLessThan(bound);
+  }
+
+  @Test
+  void aTrueRiskGetsNoPushFromClippedGradients() {
+    NoisySum sum = new NoisySum(1, 1, 1);
+    Random random = new Random(1);
+    for (int i = 0; i < 200; i++) {
+      double risk = random.nextDouble(0.001, 0.999);
+      double input = random.nextDouble(0.1, 30);
+      DoubleUnaryOperator expectedPush =
+          chance ->
+              chance
+                  * (1 - chance)
+                  * input
+                  * sum.factor(
+                      Math.pow((1 - chance) * input, 2), NoisySum.residualShare(-Math.log(chance)));
+      assertThat(expectedPush.applyAsDouble(risk))
+          .isCloseTo(expectedPush.applyAsDouble(1 - risk), within(1e-9))
+          .isBetween(1e-9, risk);
+    }
   }
 }

@@ -283,7 +283,7 @@ public final class DataCoverage {
 
   /** The probability that one round reads a given example. */
   private double shareOfRound(long size) {
-    return job.protectsRecords()
+    return job.protectsRecords() && !Exchanges.areAllOf(job)
         ? 1
             - Math.pow(
                 1 - Math.min(1, (double) job.local().batchSize() / size), job.local().steps())

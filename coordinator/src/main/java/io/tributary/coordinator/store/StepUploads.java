@@ -5,6 +5,7 @@ import io.tributary.common.algorithm.FoldInput;
 import io.tributary.common.algorithm.ModelAggregator;
 import io.tributary.common.algorithm.ServerStep;
 import io.tributary.common.masks.MaskedSum;
+import io.tributary.common.program.Payload;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.program.RoundStep;
 import io.tributary.common.tls.SiteName;
@@ -67,7 +68,11 @@ abstract class StepUploads implements RoundProgram.Uploads {
 
   private MaskedSum opened() {
     MaskedSum sum = JobMasks.sum(ledger, job, step, base, inputs);
-    counts = sum.counts();
+    // A site has weighed its noisy sums itself, so they count with all the records that it claims.
+    counts =
+        step.payload() == Payload.NOISY_HEAD_SUMS
+            ? new FoldCounts(job.spec().update().maxWeight(), sum.counts().factors())
+            : sum.counts();
     return sum;
   }
 }

@@ -197,4 +197,22 @@ class ClusterTest {
         .hasMessageContaining("median needs single updates");
     assertThat(directory).isEmptyDirectory();
   }
+
+  @Test
+  @Tag("slow")
+  void aNoisyHeadAndItsAdaptersAreComputedOnTheNodes() throws IOException {
+    JobSpec job =
+        UnequalReviews.job(
+            directory,
+            "tuning: {kind: lora}",
+            "privacy: {protect: record, epsilon: 8, delta: 1.0e-5}, round: {rejoin-grace-millis: 1000}");
+    assertThat(
+            UnequalReviews.simulate(
+                    Jobs.withAttempts(job, 1000),
+                    0.1,
+                    directory.resolve("there"),
+                    Optional.of(new Forgetful()))
+                .remark())
+        .contains("the accuracy is");
+  }
 }

@@ -27,7 +27,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** Four sites of unequal size, and a tiny pretrained encoder. Only site d has the class z. */
-final class UnequalReviews {
+public final class UnequalReviews {
   private static final Map<String, String> LABELS =
       Map.of(
           "a", "xxy".repeat(16), "b", "xyy".repeat(5), "c", "xy".repeat(5), "d", "zzzx".repeat(5));
@@ -35,7 +35,7 @@ final class UnequalReviews {
   private UnequalReviews() {}
 
   /** A job with the defaults, but for further keys of its model and of itself. */
-  static JobSpec job(Path directory, String model, String keys) throws IOException {
+  public static JobSpec job(Path directory, String model, String keys) throws IOException {
     writeEncoder(directory);
     return JobFiles.read(
         Files.writeString(

@@ -12,6 +12,14 @@ public interface HeadEncoder extends LanguageModelEngine {
   /** Returns the last layer's input, which is so wide, for each slot that has a target. */
   List<float[]> vectors(float[] parameters, TokenBatch batch, int width);
 
+  /**
+   * The same for several batches of one, in their order. No vector depends on the other batches in
+   * any bit.
+   */
+  default List<float[]> vectorsApart(float[] parameters, List<TokenBatch> singles, int width) {
+    return singles.stream().flatMap(one -> vectors(parameters, one, width).stream()).toList();
+  }
+
   /** Equal for engines that give the same bits for one base model. */
   String arithmetic();
 }

@@ -273,6 +273,50 @@ public final class FineTuningEngine implements HeadEncoder {
     return all;
   }
 
+  /** Short texts share a pass, by the rules of {@link PackedRecords}. */
+  @Override
+  public List<float[]> vectorsApart(float[] parameters, List<TokenBatch> singles, int width) {
+    List<float[]> all = new ArrayList<>();
+    MicroBatch pack = new MicroBatch(space.sizes, false);
+    for (TokenBatch one : singles) {
+      for (Example example : Example.of(space.config, one, true)) {
+        boolean packs =
+            space.backend.recordPacking().isPresent()
+                && example.tokens().length <= PackedRecords.MOST_TOKENS;
+        if (packs) {
+          backbone.prepare(example.types());
+        }
+        if (packs && pack.add(example)) {
+          continue;
+        }
+        all.addAll(vectorsOfPack(parameters, pack, width));
+        pack = new MicroBatch(space.sizes, false);
+        if (!(packs && pack.add(example))) {
+          all.addAll(vectors(parameters, one, width));
+        }
+      }
+    }
+    all.addAll(vectorsOfPack(parameters, pack, width));
+    return all;
+  }
+
+  private List<float[]> vectorsOfPack(float[] parameters, MicroBatch pack, int width) {
+    List<float[]> all = new ArrayList<>();
+    if (!pack.examples.isEmpty()) {
+      Runnable read =
+          () ->
+              space.backend.read(
+                  head.lastInput(inputs.forward(pack)),
+                  (values, row) -> all.add(Arrays.copyOf(values, width)));
+      space
+          .backend
+          .recordPacking()
+          .orElseThrow()
+          .withIndependentRows(() -> forward(parameters, read));
+    }
+    return all;
+  }
+
   @Override
   public String arithmetic() {
     return space.backend.device() + ", " + ComputeThreads.count() + " threads";

@@ -23,7 +23,7 @@ import java.util.function.Consumer;
  */
 public final class PackedRecords {
   /** A longer record is as fast alone. Its logits always fit into one slice. */
-  private static final int MOST_TOKENS = StepSizes.ROW_STEP;
+  static final int MOST_TOKENS = StepSizes.ROW_STEP;
 
   private static final int MOST_VALUES = 1 << 24;
   private final Workspace space;

@@ -1,5 +1,6 @@
 package io.tributary.training.frozen;
 
+import io.tributary.common.config.OneLine;
 import io.tributary.common.head.HeadRecord;
 import io.tributary.common.head.HeadShape;
 import io.tributary.common.head.HeadSums;
@@ -18,12 +19,14 @@ import io.tributary.training.examples.Examples;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.LongConsumer;
 import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.slf4j.LoggerFactory;
 
 /**
  * A model whose head is being solved. It encodes each batch once for all exchanges and evaluations,
@@ -42,9 +45,20 @@ public final class HeadVectors implements AutoCloseable {
   private final HeadShape shape;
   private final float[] head;
   private final VectorCache cache;
+  private final boolean apart;
+  private Supplier<List<TokenBatch>> upcoming = List::of;
 
   /** Serves one task. The engine stays open when this is closed. */
   public HeadVectors(TextModelConfig config, HeadEncoder encoder, float[] parameters) {
+    this(config, encoder, parameters, false);
+  }
+
+  /**
+   * With {@code apart} it takes batches of one, and no record's vector depends on another record.
+   */
+  public HeadVectors(
+      TextModelConfig config, HeadEncoder encoder, float[] parameters, boolean apart) {
+    this.apart = apart;
     LastLayer last = LastLayer.of(config).orElseThrow();
     this.config = config;
     this.encoder = encoder;
@@ -55,7 +69,7 @@ public final class HeadVectors implements AutoCloseable {
         FloatFile.checksum(0, parameters, 0, last.first())
             + FloatFile.checksum(
                 last.end(), parameters, last.end(), parameters.length - last.end());
-    this.cache = VectorCache.of(List.of(config, encoder.arithmetic(), below), shape.width());
+    this.cache = VectorCache.of(List.of(config, encoder.arithmetic(), below, apart), shape.width());
   }
 
   /**
@@ -138,7 +152,7 @@ public final class HeadVectors implements AutoCloseable {
     }
   }
 
-  /** Returns what the head reads of a batch of one, whose vectors depend on no other record. */
+  /** Returns what the head reads of a batch of one. */
   public HeadRecord inputs(TokenBatch one, double weight) {
     HeadRecord record = new HeadRecord(new ArrayList<>(), new ArrayList<>(), 1, weight);
     vectors(
@@ -173,33 +187,70 @@ public final class HeadVectors implements AutoCloseable {
         });
   }
 
-  private void vectors(TokenBatch batch, ObjIntConsumer<float[]> each) {
+  /** Names the next texts, which are encoded together once one of them is not in the cache. */
+  public void expect(Supplier<List<TokenBatch>> singles) {
+    upcoming = singles;
+  }
+
+  private void encodeUpcoming() {
+    Supplier<List<TokenBatch>> asked = upcoming;
+    upcoming = List::of;
+    try {
+      List<TokenBatch> singles =
+          asked.get().stream().filter(one -> cache.wants(key(digest(one, slots(one)), 0))).toList();
+      Iterator<float[]> encoded =
+          encoder.vectorsApart(parameters, singles, shape.width()).iterator();
+      for (TokenBatch one : singles) {
+        int[] slots = slots(one);
+        ByteBuffer digest = digest(one, slots);
+        for (int i = 0; i < slots.length; i++) {
+          float[] vector = encoded.next();
+          float[] unused = cache.getInScan(key(digest, i), () -> vector);
+        }
+      }
+    } catch (RuntimeException | OutOfMemoryError e) {
+      // Each is then encoded alone, so that none is lost for another.
+      LoggerFactory.getLogger(HeadVectors.class)
+          .warn("several texts cannot be encoded at once: {}", OneLine.of(e));
+    }
+  }
+
+  private static VectorCache.Key key(ByteBuffer digest, int index) {
+    return new VectorCache.Key(digest.getLong(0), digest.getLong(Long.BYTES) + index);
+  }
+
+  private static int[] slots(TokenBatch batch) {
     int rowsOfSlot = batch.rows() / batch.slots();
-    int[] slots =
-        IntStream.range(0, batch.slots())
-            .filter(
-                slot ->
-                    batch.target(slot) != TokenBatch.NO_TARGET && batch.present(slot * rowsOfSlot))
-            .toArray();
+    return IntStream.range(0, batch.slots())
+        .filter(
+            slot -> batch.target(slot) != TokenBatch.NO_TARGET && batch.present(slot * rowsOfSlot))
+        .toArray();
+  }
+
+  private void vectors(TokenBatch batch, ObjIntConsumer<float[]> each) {
+    int[] slots = slots(batch);
     if (VisionRules.of(config).isPresent()) {
       IntStream.of(slots).forEach(slot -> each.accept(ofImage(batch, slot), slot));
       return;
     }
     ByteBuffer digest = digest(batch, slots);
+    if (apart && cache.wants(key(digest, 0))) {
+      encodeUpcoming();
+    }
     List<float[]> encoded = new ArrayList<>();
     for (int i = 0; i < slots.length; i++) {
       int index = i;
       Supplier<float[]> encode =
           () -> {
             if (encoded.isEmpty()) {
-              encoded.addAll(encoder.vectors(parameters, batch, shape.width()));
+              encoded.addAll(
+                  apart
+                      ? encoder.vectorsApart(parameters, List.of(batch), shape.width())
+                      : encoder.vectors(parameters, batch, shape.width()));
             }
             return encoded.get(index);
           };
-      each.accept(
-          cache.getInScan(
-              new VectorCache.Key(digest.getLong(0), digest.getLong(Long.BYTES) + i), encode),
-          slots[i]);
+      each.accept(cache.getInScan(key(digest, i), encode), slots[i]);
     }
   }
 

@@ -466,4 +466,35 @@ class FineTuningEngineTest {
                 .orElseThrow())
         .isLessThan(1e-5);
   }
+
+  @Test
+  @Tag("slow")
+  void aRecordsVectorHasTheSameBitsWhoeverElseIsThere() {
+    for (TransformerConfig config :
+        List.of(
+            model("gpt2", "{kind: head-only}", CLASSES),
+            model("bert", "{kind: head-only}, head: {pooling: mean}", CLASSES),
+            model("bert", "{kind: head-only}", CLASSES),
+            model("bert", "{kind: full}", CLASSES),
+            model("bert", "{kind: lora}", CLASSES))) {
+      float[] weights = TinyCheckpoints.shaken(config.layout(), 5);
+      List<TokenBatch> texts =
+          IntStream.of(1, 64, 7, 65, 63, 62, 2, 61, 60, 59, 58, 57, 56, 55, 5)
+              .mapToObj(length -> batch(config, length))
+              .toList();
+      try (FineTuningEngine engine = new FineTuningEngine(config)) {
+        ComputeThreads.useInJava(2);
+        List<float[]> together = engine.vectorsApart(weights, texts, config.width());
+        for (int i = 0; i < texts.size(); i++) {
+          assertThat(together.get(i))
+              .isEqualTo(
+                  engine.vectorsApart(weights, texts.subList(i, i + 1), config.width()).get(0));
+          assertClose(
+              together.get(i), engine.vectors(weights, texts.get(i), config.width()).get(0), 1e-3);
+        }
+      } finally {
+        ComputeThreads.useInJava(1);
+      }
+    }
+  }
 }

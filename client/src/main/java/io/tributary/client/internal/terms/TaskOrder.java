@@ -64,7 +64,7 @@ public record TaskOrder(
         switch (offered.kind()) {
           case TRAINING -> Kinds.with(terms, "job", Exchanges.without(job));
           case TUNING -> terms;
-          case CENTRE, SCALE, BIAS ->
+          case CENTRE, SCALE, BIAS, UNBIASED_GRADIENT ->
               throw new TaskRefusedException("only a noisy head has such an exchange");
           case CENSUS, GRADIENT ->
               Kinds.with(terms, "plan", new LocalPlan(1, 1, 1)); // sums have weight 1

@@ -1,0 +1,260 @@
+package io.tributary.simulation.virtual;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import com.google.protobuf.ByteString;
+import io.tributary.client.PrivacyAccount;
+import io.tributary.client.SiteBudget;
+import io.tributary.client.SitePolicy;
+import io.tributary.client.internal.home.SpendFile;
+import io.tributary.client.internal.privacy.Budgets;
+import io.tributary.client.internal.privacy.NoisePlan;
+import io.tributary.client.internal.privacy.SpendAccount;
+import io.tributary.client.train.LocalTrainer;
+import io.tributary.client.train.ModelTrainer;
+import io.tributary.common.base.JobMethod;
+import io.tributary.common.exchange.HeadNoise;
+import io.tributary.common.exchange.Stage;
+import io.tributary.common.history.ModelHistory;
+import io.tributary.common.history.ModelPrivacy;
+import io.tributary.common.history.Origin;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.older.KnownFallbacks;
+import io.tributary.common.store.CrashMoment;
+import io.tributary.common.store.Sha256;
+import io.tributary.common.wire.Caller;
+import io.tributary.common.wire.v1.Envelope;
+import io.tributary.common.wire.v1.JobStage;
+import io.tributary.coordinator.internal.sites.SiteVersion;
+import io.tributary.coordinator.internal.views.JobHistories;
+import io.tributary.coordinator.store.CoordinatorHome;
+import io.tributary.coordinator.store.LogReplay;
+import io.tributary.coordinator.store.SpoolEncryption;
+import io.tributary.training.TrainingEngine;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * The claims of docs/design/private-head.md. Expected epsilons and noises are those of
+ * dp-accounting 0.7.0.
+ */
+@Tag("slow")
+@Timeout(300)
+class NoisyHeadJobTest extends VirtualFederation {
+  private static final String SHARED = "masked: true, shared-noise: true";
+  private final TrainingEngine engine = new TrainingEngine();
+  private JobStage.Kind offered = JobStage.Kind.KIND_UNSPECIFIED;
+
+  @AfterEach
+  void closeEngine() {
+    engine.close();
+  }
+
+  @Override
+  LocalTrainer trainer(String site) {
+    return new ModelTrainer(engine, UnequalReviews.data(directory, site, "xyz".repeat(50)));
+  }
+
+  private JobSpec job(String tuning, double epsilon, String more) throws IOException {
+    return UnequalReviews.job(
+        directory,
+        tuning,
+        "privacy: {protect: record, epsilon: %s, delta: 1.0e-5, %s}".formatted(epsilon, more));
+  }
+
+  private SpendAccount account(String site) {
+    return SpendAccount.open(
+        directory.resolve(site), Budgets.single(new SiteBudget(100.0, 1e-5, false)), clock);
+  }
+
+  private ModelPrivacy privacy() {
+    // The tiny base is an export without a history.
+    return new ModelHistory(
+            Origin.SCRATCH,
+            new JobHistories(ledger, directory).current(row()).orElseThrow().history().jobs())
+        .privacy();
+  }
+
+  private void trust(String... sites) throws IOException {
+    Path list =
+        Files.write(
+            directory.resolve("trusted"),
+            Stream.of(sites)
+                .map(
+                    site ->
+                        site
+                            + " "
+                            + Sha256.hex(material(site).chain().get(0).getPublicKey().getEncoded()))
+                .toList());
+    policy = SitePolicy.builder().sharedNoise(true).trustedSites(list.toString()).build();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"8, 3.78, 12.16", "3, 8.86, 4.44", "1, 23.94, 1.46"})
+  void theNoiseIsTheLeastThatKeepsTheEpsilon(double epsilon, double sigma, double withoutTrust)
+      throws IOException {
+    assertThat(NoisePlan.of(job("", epsilon, ""), "", 0.1, null).sums().ownSigma())
+        .isEqualTo(sigma);
+    assertThat(new HeadNoise(job("", epsilon, SHARED)).epsilonWithoutTrust())
+        .isEqualTo(withoutTrust);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"'', ''", "'tuning: {kind: lora}', 'masked: true'"})
+  void throughKillsEachTaskHasOneAnswerAndOneCharge(String tuning, String masked)
+      throws IOException {
+    Set<List<Object>> killed = new HashSet<>();
+    kills =
+        (who, moment) ->
+            Set.of(COORDINATOR, "d").contains(who)
+                && moment != CrashMoment.JOB_SUBMITTED
+                && killed.add(List.of(who, moment, offered == JobStage.Kind.KIND_GRADIENT));
+    Map<String, Set<ByteString>> uploads = new HashMap<>();
+    passes =
+        (site, message) -> {
+          if (message.hasTaskOffer()) {
+            offered = message.getTaskOffer().getStage().getKind();
+          } else if (message.hasUploadOffer()) {
+            var offer = message.getUploadOffer();
+            uploads
+                .computeIfAbsent(site + offer.getKey().getRound(), any -> new HashSet<>())
+                .add(offer.getUpdate().toByteString());
+            assertThat(account(site).statement().runs().get(0).updates())
+                .as("charged before it leaves")
+                .isEqualTo(offer.getKey().getRound());
+          }
+          return true;
+        };
+    assertThat(play(job(tuning, 3, masked), 4)).startsWith("COMPLETED");
+    assertThat(killed).hasSizeGreaterThan(20);
+    assertThat(uploads.values())
+        .hasSize(4 * (tuning.isEmpty() ? 32 : 34))
+        .allMatch(sent -> sent.size() == 1);
+    assertThat(account("d").statement().spent()).isBetween(2.98, 3.0);
+    assertThat(directory.resolve("d/layout")).hasContent("tributary-site-5");
+    assertThat(
+            LogReplay.replay(
+                CoordinatorHome.job(directory, "job"),
+                ledger,
+                row(),
+                SpoolEncryption.NONE,
+                directory.resolve("scratch")))
+        .hasSizeGreaterThan(32)
+        .allMatch(round -> round.outcome() == LogReplay.Round.Outcome.REPRODUCED);
+  }
+
+  @Test
+  void aLostSiteIsAwaitedOnceAndWithANewHomePaysForWhatItHadSent() throws IOException {
+    submit(job("", 3, ""), 4);
+    assertThat(time.runUntil(() -> ledger.models(row().runId()).size() > 8)).isTrue();
+    clients.remove("d").stop();
+    long lostAt = time.nowMillis();
+    assertThat(time.runUntil(() -> ledger.models(row().runId()).size() > 20)).isTrue();
+    assertThat(time.nowMillis() - lostAt).isLessThan(3 * row().spec().round().rejoinGraceMillis());
+    Files.move(directory.resolve("d"), directory.resolve("lost"));
+    start("d");
+    assertThat(play()).startsWith("COMPLETED");
+    PrivacyAccount.Entry run = account("d").statement().runs().get(0);
+    assertThat(run.missingRounds()).isGreaterThanOrEqualTo(8);
+    assertThat(run.updates()).isPositive();
+    assertThat(run.epsilon()).isCloseTo(2.99756, within(1e-5));
+  }
+
+  @Test
+  void anAcceptedRestoreChargesEveryLostExchange() throws IOException {
+    SpendAccount account =
+        SpendAccount.inMemory(new byte[32], new SiteBudget(100.0, 1e-5, false), clock);
+    account.shown(
+        new SpendFile.Lost("job.00000001", 32, 3, 32, NoisePlan.of(job("", 3, ""), "", 1, null)));
+    assertThat(account.lostRuns()).hasSize(1);
+    account.chargeLost();
+    assertThat(account.lostRuns()).isEmpty();
+    assertThat(account.statement().spent()).isCloseTo(2.99756, within(1e-5));
+  }
+
+  @Test
+  void sharedNoiseHasBothEpsilonsInTheBudgetAndTheHistory() throws IOException {
+    trust("a", "b", "c", "d");
+    assertThat(play(job("", 3, SHARED), 4)).startsWith("COMPLETED");
+    assertThat(account("a").statement().spent()).isCloseTo(2.99756, within(1e-5));
+    assertThat(account("a").statement().spentWithoutTrust()).isCloseTo(4.43708, within(1e-5));
+    assertThat(privacy().statement())
+        .startsWith("private: epsilon 4.44")
+        .contains("epsilon is 3.0", "a record is one row");
+  }
+
+  @Test
+  void noSumOfSharedNoiseOpensBelowTheQuorum() throws IOException {
+    trust("a", "b", "c", "d");
+    passes =
+        (site, message) -> {
+          if (message.hasOpenRequest()) {
+            message.getOpenRequestBuilder().removeContributions(0).removeContributions(0);
+          }
+          return true;
+        };
+    assertThat(play(job("", 3, SHARED), 4)).doesNotStartWith("COMPLETED");
+    assertThat(logged()).contains("the set has 2 updates");
+    assertThat(said).allMatch(message -> message.getOpenAnswer().getPads().isEmpty());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "no policy, only with policy.shared-noise",
+    "no list, needs this site's policy.trusted-sites",
+    "a stranger, but 4 must be"
+  })
+  void aSiteSharesNoiseOnlyAmongThoseItTrusts(String fault, String refusal) throws IOException {
+    if (fault.equals("a stranger")) {
+      trust("a", "b", "c");
+    } else {
+      policy = SitePolicy.builder().sharedNoise(fault.equals("no list")).build();
+    }
+    submit(job("", 3, SHARED), 4);
+    time.advance(60_000);
+    assertThat(logged()).contains(refusal);
+    assertThat(account("a").statement().runs()).allMatch(run -> run.updates() == 0);
+  }
+
+  @Test
+  void aCoordinatorCannotTurnAnExchangeIntoTraining() throws IOException {
+    passes =
+        (site, message) -> {
+          if (message.hasTaskOffer()) {
+            message.getTaskOfferBuilder().setStage(new Stage(Stage.Kind.TUNING, 1, 0).toProto());
+          }
+          return true;
+        };
+    submit(job("tuning: {kind: lora}", 3, ""), 4);
+    time.advance(60_000);
+    assertThat(logged()).contains("the task is not step 1");
+    assertThat(said).noneMatch(Envelope::hasUploadOffer);
+  }
+
+  @Test
+  void anOlderSiteGetsTheJobThatItsReleaseMade() throws IOException {
+    SiteVersion older =
+        new SiteVersion(
+            Caller.CAPABILITIES.stream().filter(each -> !each.equals(Caller.NOISY_HEADS)).toList());
+    JobSpec today = job("", 3, "");
+    JobSpec fallback = KnownFallbacks.of(today).fallbacks().get(0);
+    assertThat(older.objection(today)).isPresent();
+    assertThat(older.objection(fallback)).isEmpty();
+    assertThat(JobMethod.name(fallback))
+        .hasValue("LoRA with a head that is trained by local steps, under DP-SGD");
+  }
+}
