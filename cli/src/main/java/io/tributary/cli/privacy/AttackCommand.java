@@ -246,7 +246,9 @@ final class AttackCommand extends Verb {
       if (ownJob != null && Exchanges.areIn(ownJob)) {
         out()
             .println(
-                "Only updates were attacked. The exact sums that solve this job's head were not, and can reveal more: see docs/design/solved-head.md.");
+                Exchanges.areNoisy(ownJob)
+                    ? "Only updates were attacked. `tributary privacy audit` tests the noisy sums that solve this job's head."
+                    : "Only updates were attacked. The exact sums that solve this job's head were not, and can reveal more: see docs/design/solved-head.md.");
       }
       if (leavesPoisoningOut) {
         out().println("Poisoning is left out, since it would fine-tune the model dozens of times.");

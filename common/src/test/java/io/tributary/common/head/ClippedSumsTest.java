@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.common.privacy.SecretStream;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,7 +44,7 @@ class ClippedSumsTest {
       Random random = new Random(seed * 7919L);
       HeadShape shape =
           new HeadShape(
-              HeadShape.Loss.values()[seed % 3],
+              List.of(HeadShape.Loss.values()).get(seed % 3),
               random.nextInt(1, 8),
               random.nextInt(1, 6),
               random.nextBoolean());

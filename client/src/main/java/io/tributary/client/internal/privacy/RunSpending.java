@@ -11,6 +11,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** The lines of one run, added up. */
 final class RunSpending {
@@ -18,8 +20,8 @@ final class RunSpending {
 
   final Map<Step, Double> steps = new HashMap<>();
   final Map<String, Line> judged = new HashMap<>(); // by model
-  Plan plan; // null for lines that were added by hand
-  Line lastUpdate;
+  @Nullable Plan plan; // null for lines that were added by hand
+  @Nullable Line lastUpdate;
   long updates;
   long missing;
   double judging; // its cost at order 1
@@ -98,7 +100,7 @@ final class RunSpending {
     if (!hasNoisyHead()) {
       return spent(order);
     }
-    SpendFile.Sums sums = plan.sums();
+    SpendFile.Sums sums = Objects.requireNonNull(plan).sums();
     double more =
         steps.getOrDefault(new Step(1, sums.sigma()), 0.0)
             * (Accountant.cost(1, sums.ownSigma(), order)
@@ -111,6 +113,7 @@ final class RunSpending {
    * newest line count.
    */
   List<Line> lostLines(String name, long lostUploads, int lastSequence, int allEvaluations) {
+    Plan plan = Objects.requireNonNull(this.plan);
     List<Line> lines = new ArrayList<>();
     for (int i = judged.size(); i < allEvaluations; i++) {
       lines.add(

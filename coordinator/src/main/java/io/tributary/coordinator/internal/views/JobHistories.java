@@ -215,7 +215,7 @@ public final class JobHistories {
         job,
         "dp-sgd",
         promise.reported(
-            rows || ofAll.isPresent() ? !rows : null,
+            (rows || ofAll.isPresent()) ? !rows : null,
             ofAll.map(RoundRecord.Privacy::renyiCosts).orElse(null)));
   }
 
