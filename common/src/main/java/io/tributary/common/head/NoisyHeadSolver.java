@@ -19,9 +19,6 @@ public final class NoisyHeadSolver {
 
   private static final int MAX_CENTRINGS = 6;
 
-  /** The length of a row that starts as its class's name. */
-  private static final double NAME_LENGTH = 14;
-
   /** The variance of the logarithm of the scale, before a sum corrects it. */
   private static final double SCALE_DOUBT = 0.09;
 
@@ -174,6 +171,7 @@ public final class NoisyHeadSolver {
     double[][] rows = new double[shape.outputs()][];
     Arrays.setAll(
         rows, row -> Arrays.copyOfRange(references, 2 + row * width, 2 + (row + 1) * width));
+    double wanted = 3 + 2.5 * StrictMath.log(rows.length); // more classes need wider margins
     double[] mean = new double[width];
     for (double[] row : rows) {
       Dense.add(mean, 1.0 / rows.length, row);
@@ -182,7 +180,7 @@ public final class NoisyHeadSolver {
       Dense.add(rows[row], -1, mean);
       double length = Math.sqrt(Dense.squares(rows[row]));
       for (int i = 0; length > 1e-3 * scale && i < width; i++) {
-        names[shape.row(row) + i] = (float) (NAME_LENGTH * rows[row][i] / length);
+        names[shape.row(row) + i] = (float) (wanted * rows[row][i] / length);
       }
     }
   }
