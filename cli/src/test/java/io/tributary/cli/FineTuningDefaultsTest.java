@@ -1,12 +1,12 @@
 package io.tributary.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.algorithm.CheckedMean;
+import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.ServerRules;
 import io.tributary.common.base.FineTuningDefaults;
 import io.tributary.common.base.Submission;
@@ -383,9 +383,17 @@ class FineTuningDefaultsTest {
   }
 
   @Test
-  void aSolvedHeadIsRefusedBesideDpSgd() {
-    assertThatThrownBy(() -> job("", CLASSES + ", local: {head: solved}, " + DP_SGD))
-        .hasMessageContaining("cannot be solved, because privacy.protect is record");
+  void underPrivacyASolvedHeadIsNoisyAndNoCopySendsExactSums() throws IOException {
+    JobSpec noisy = job("", CLASSES + ", local: {head: solved}, " + DP_SGD);
+    assertThat(noisy.local().head()).isEqualTo(LocalTraining.Head.NOISY);
+    assertThat(
+            Kinds.with(
+                    job("", CLASSES + ", local: {head: solved, steps: 1}"),
+                    "privacy",
+                    noisy.privacy())
+                .local()
+                .head())
+        .isNull();
   }
 
   /** Returns what a file means where an earlier release has stored this job. */

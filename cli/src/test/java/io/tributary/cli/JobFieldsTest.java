@@ -107,9 +107,14 @@ class JobFieldsTest {
           new Case("language model that states steps or epochs", WRITER + "local: {steps: 7}"),
           new Case("classifier that states steps or epochs", CLASSIFIER + "local: {epochs: 2}"),
           new Case("DP-SGD, language model", WRITER + PRIVATE),
-          new Case("DP-SGD, classifier or tagger", CLASSIFIER + PRIVATE),
-          new Case("DP-SGD, classifier or tagger", TAGGER + PRIVATE),
-          new Case("DP-SGD, `head-only` on images", IMAGE_HEAD + CLASSES + PRIVATE));
+          new Case("DP-SGD, classifier or tagger", CLASSIFIER + PRIVATE + "\n" + TRAINED),
+          new Case("DP-SGD, classifier or tagger", TAGGER + PRIVATE + "\n" + TRAINED),
+          new Case(
+              "DP-SGD, trained `head-only` on images",
+              IMAGE_HEAD + CLASSES + PRIVATE + "\n" + TRAINED),
+          new Case(
+              "DP-SGD, classifier or tagger",
+              "model: {from: a/encoder, tuning: {kind: lora}}\n" + CLASSES + PRIVATE));
 
   @Test
   void everyKeyHasARowAndAnExample() throws Exception {

@@ -60,7 +60,7 @@ class JobMethodTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "'' | " + DP_SGD + " | privacy.protect",
+        "'' | local: {steps: 3}, " + DP_SGD + " | local.steps",
         "'' | local: {head: trained} | local.head: trained",
         "'' | local: {steps: 3} | local.steps",
         "'' | local: {epochs: 3} | local.epochs",

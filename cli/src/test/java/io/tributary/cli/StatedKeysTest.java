@@ -37,7 +37,9 @@ class StatedKeysTest {
       " --set privacy.protect=record --set privacy.epsilon=8 --set privacy.delta=1.0e-5";
   private static final String CONFIG = " --config ~coordinator.yaml";
   private static final String WEAKER =
-      "trained and not solved, which is weaker at unequal sites, because privacy.protect";
+      "trained and not solved, which is weaker at unequal sites, because the job states local.head";
+  private static final String NOISY =
+      "method: a frozen base with a head that is solved from noisy sums";
 
   private Workspace here;
   private String draft;
@@ -71,12 +73,12 @@ class StatedKeysTest {
     JobSpec wanted = read(edited);
     here.write("private.yaml", edited);
     try (CoordinatorServer server = serve("home")) {
-      assertThat(here.run(3, "job check --job ~private.yaml" + CONFIG)).contains(WEAKER);
+      assertThat(here.run(3, "job check --job ~private.yaml" + CONFIG)).contains(NOISY);
       here.run(0, "job submit --job ~job.yaml" + CONFIG);
       Files.delete(here.directory().resolve("m/config.json"));
 
       assertThat(here.run(0, "job clone first --name second" + SET_PRIVATE + CONFIG))
-          .contains(WEAKER);
+          .contains("solves the head on their vectors");
       assertThat(server.jobs().spec("second").join()).isEqualTo(wanted);
       assertThat(here.run(2, "job clone first --name odd --set model.heads=2" + CONFIG))
           .contains("model.heads");
@@ -84,7 +86,7 @@ class StatedKeysTest {
       assertThat(server.jobs().spec("third").join().local())
           .isEqualTo(server.jobs().spec("first").join().local());
     }
-    assertThat(here.run(0, "job show second" + CONFIG)).contains("method: LoRA", WEAKER);
+    assertThat(here.run(0, "job show second" + CONFIG)).contains(NOISY);
     StatedJob stored =
         BegunJobs.named("first", JobReader.of(here.directory().resolve("home")))
             .stated()
@@ -107,15 +109,15 @@ class StatedKeysTest {
               here.run(0, "job clone first --name other --from-head --set dataset=next" + CONFIG))
           .contains("because the job states model.initial-weights");
       assertThat(here.run(0, "job clone same --name noisy" + SET_PRIVATE + CONFIG))
-          .contains(WEAKER)
-          .doesNotContain("keeps the defaults");
+          .contains("solves the head")
+          .doesNotContain("weaker", "keeps the defaults");
       assertThat(server.jobs().spec("noisy").join().local().batchSize()).isEqualTo(64);
     }
   }
 
   @Test
   void aSimulationAndItsReportNameAWeakerMethod() throws IOException {
-    here.write("job.yaml", draft + PRIVATE);
+    here.write("job.yaml", draft + PRIVATE + "local: {head: trained}");
     assertThat(here.run(0, "simulate --job ~job.yaml --data ~sites --rounds 1 --out ~run"))
         .contains(WEAKER);
     assertThat(here.directory().resolve("run/report.html")).content().contains(WEAKER);

@@ -200,7 +200,7 @@ class TablesTest extends ExampleFederation {
     start("north", "south");
     assertThat(train().scores()).isNull();
     assertThat(run(0, "job show patients --config ~coordinator.yaml"))
-        .contains("only score of a private job", "2/2");
+        .contains("The loss is capped at", "2/2");
     run(0, "predict --data ~new.csv --model " + finished.get("south").take());
     for (String job : List.of("job", "plain")) {
       assertThat(run(3, "job check --config ~coordinator.yaml --job ~" + job + ".yaml"))

@@ -213,7 +213,7 @@ class VisionTest {
         tuning,
         "data: {classes: [dark, bright]}, local: {learning-rate: 0.03}, privacy: {protect: record, epsilon: 30, delta: 0.0001, masked: true}");
     assertThat(here.run(0, "simulate --job ~job.yaml --data ~sites --masks --out ~run"))
-        .contains("only score of a private job")
+        .contains("The loss is capped at")
         .doesNotContain("counts as nothing");
     assertThat(
             predict("~run", "~test").stream()

@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.function.BiPredicate;
 import java.util.random.RandomGenerator;
@@ -87,7 +88,13 @@ class FullDeviceTest {
     return new PrivateSteps(
         JOB,
         new TextRecordModel(
-            MODEL, engine, MODEL.layout(), parameters, new Texts(), ClassWeights.NONE),
+            MODEL,
+            engine,
+            MODEL.layout(),
+            parameters,
+            new Texts(),
+            ClassWeights.NONE,
+            Optional.empty()),
         IntStream.of(lengths).mapToObj(length -> new int[] {length}).toArray(int[][]::new),
         (row, failure) -> failedRows.add(row));
   }
@@ -151,7 +158,8 @@ class FullDeviceTest {
     try (FineTuningEngine engine = new FineTuningEngine(config)) {
       Texts texts = new Texts();
       RecordModel model =
-          new TextRecordModel(config, engine, config.layout(), weights, texts, ClassWeights.NONE);
+          new TextRecordModel(
+              config, engine, config.layout(), weights, texts, ClassWeights.NONE, Optional.empty());
       for (int length : new int[] {4, 6, 9}) {
         model.offerGradient(length, new SplittableRandom(1), found);
       }

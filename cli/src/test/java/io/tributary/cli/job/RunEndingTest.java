@@ -64,7 +64,7 @@ class RunEndingTest {
     ending.scores(job, 0.5, 0.0, null);
     ending.remark(new BestRound(job, List.of()).remark(true));
     assertThat(String.join("\n", lines()))
-        .contains("0.5000 before, hidden by noise after", "only score of a private job")
+        .contains("0.5000 before, hidden by noise after", "The loss is capped at")
         .doesNotContain("accuracy", "not reported");
   }
 

@@ -180,7 +180,7 @@ public final class FineTuningDefaults {
                 .propertyStream()
                 .anyMatch(key -> !Set.of("head", "class-weights").contains(key.getKey()));
     String why = "default under a noisy head";
-    if (!tunesMore) {
+    if (!tunesMore && !writes) {
       fill("model.tuning.kind", "head-only", why);
     }
     fill("rounds", tunes("head-only") ? 1 : 5, why);

@@ -30,8 +30,10 @@
       key: model.tuning.kind
       label: What is trained
       type: choice
-      value: lora
+      optional: true
+      hint: The default is a LoRA adapter, but for a private classifier only the head.
       choices:
+        - {value: '', label: The default}
         - {value: lora, label: A LoRA adapter}
         - {value: full, label: The whole model}
     - &steps {key: local.steps, label: Steps per round, type: number, optional: true, advanced: true, hint: 'If empty, they follow each site’s data.'}
