@@ -42,7 +42,11 @@ record ExplanationText(UpdateExplanation leaving) {
     line(out, "\n%s", String.join("\n  ", leaving.masks()));
     if (leaving.headSums() != null) {
       line(out, "\n%s", String.join("\n  ", leaving.headSums()));
-      line(out, "  They are sums over %,d training examples here.", leaving.exampleCount());
+      line(
+          out,
+          "  They are sums over %,d training %s here.",
+          leaving.exampleCount(),
+          leaving.privacy() == null ? "examples" : "records");
     }
     if (leaving.headSums() == null || !leaving.tensors().isEmpty()) {
       describeUpdate(out);
@@ -81,8 +85,11 @@ record ExplanationText(UpdateExplanation leaving) {
     for (Message message : leaving.messages()) {
       line(out, "  %s: %s", message.name(), String.join(", ", message.fields()));
     }
-    line(out, "  (while it trains, TaskProgress counts up to %,d steps)", leaving.stepsPerRound());
-    line(out, "  (the step count is set by: %s)", leaving.stepsOrigin());
+    if (leaving.headSums() == null || !leaving.tensors().isEmpty()) {
+      line(
+          out, "  (while it trains, TaskProgress counts up to %,d steps)", leaving.stepsPerRound());
+      line(out, "  (the step count is set by: %s)", leaving.stepsOrigin());
+    }
     line(out, "\nWhat never leaves:");
     leaving.staysHome().forEach(item -> line(out, "  %s", item));
     return out.toString();

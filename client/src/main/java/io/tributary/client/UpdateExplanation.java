@@ -390,7 +390,7 @@ public record UpdateExplanation(
         members == null
             ? Math.min(job.round().cohort(), PrivacyRules.MOST_MEMBERS)
             : members.size();
-    int needed = Members.fewestTrusted(size, job);
+    int needed = Exchanges.shareNoise(job) ? size : Members.fewestTrusted(size, job);
     long known = trusted.stream().filter(name -> members == null || members.contains(name)).count();
     return List.of(
         "secure aggregation: the coordinator learns only the sum of at least %d updates (not reviewed yet)"

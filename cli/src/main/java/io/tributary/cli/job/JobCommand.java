@@ -52,6 +52,7 @@ import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -237,17 +238,24 @@ final class JobCommand extends Noun {
     }
 
     static Optional<String> outlook(JobSpec job, Map<String, SiteCheck> checks) {
-      return PrivateOutlook.warning(
-              job,
-              checks.values().stream().map(SiteCheck::usableRows).filter(Objects::nonNull).toList())
-          .map(why -> BestRound.WARNING + why);
+      List<Long> records =
+          checks.values().stream().map(SiteCheck::usableRows).filter(Objects::nonNull).toList();
+      // A site that is away, or that waits for its steward, may be large.
+      return records.size() < Math.max(checks.size(), job.round().cohort())
+          ? Optional.empty()
+          : PrivateOutlook.warning(job, records).map(why -> BestRound.WARNING + why);
     }
 
     final JobView submit(Submission submission) {
       JobSpec job = submission.job();
       if (job.protectsRecords()) {
-        outlook(job, coordinator().check(job, submission.fallbacks(), submission.openKeys()))
-            .ifPresent(err()::println);
+        try {
+          outlook(job, coordinator().check(job, submission.fallbacks(), submission.openKeys()))
+              .ifPresent(err()::println);
+        } catch (UserErrorException e) {
+          LoggerFactory.getLogger(JobCommand.class)
+              .debug("the sites' sizes are not known; submitting says why, if that fails too", e);
+        }
       }
       return coordinator()
           .submitBody(

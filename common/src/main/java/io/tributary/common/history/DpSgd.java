@@ -102,7 +102,7 @@ public record DpSgd(
   }
 
   String describe() {
-    return (noisyHead == null ? "DP-SGD with " : "noisy head with ")
+    return (noisyHead == null ? "DP-SGD with " : "head solved from noisy sums with ")
         + text(epsilon, delta)
         + (epsilonWithTrust == null
             ? ""

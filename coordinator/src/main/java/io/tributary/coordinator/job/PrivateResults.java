@@ -1,5 +1,6 @@
 package io.tributary.coordinator.job;
 
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.PrivateScore;
@@ -112,7 +113,25 @@ public final class PrivateResults {
             .orElse("")
         + String.format(
             Locale.ROOT,
-            "The loss is capped at %.2f for each record, so it can look better than a plain job's. It has noise, most of all at small sites. For exact scores, run `tributary evaluate` on data of your own.",
-            PrivateScore.maxLoss(job));
+            "The loss is capped at %.2f for each record, so it can look better than a plain job's. %s For exact scores, run `tributary evaluate` on data of your own.",
+            PrivateScore.maxLoss(job),
+            newest
+                .map(RoundRecord::heldOut)
+                .filter(scored -> scored.privacy() != null)
+                .map(scored -> noiseOfLoss(job, scored))
+                .orElse("It has noise, most of all at small sites."));
+  }
+
+  /** A site's budget may make it add somewhat more than the job needs. */
+  private static String noiseOfLoss(JobSpec job, RoundRecord.HeldOut scored) {
+    double sigma =
+        Accountant.leastNoise(
+                job.privacy().epsilon(), job.privacy().delta(), 1, 2L * Exchanges.evaluations(job))
+            .orElse(Accountant.MAX_NOISE);
+    double sites = (double) scored.sites().stream().filter(site -> site.loss() != null).count();
+    return String.format(
+        Locale.ROOT,
+        "Noise alone moves it by up to about %.3f.",
+        Z * sigma * PrivateScore.maxLoss(job) * Math.sqrt(sites) / scored.exampleCount());
   }
 }

@@ -117,6 +117,7 @@ class NoisyHeadJobTest extends VirtualFederation {
   @CsvSource({"'', ''", "'tuning: {kind: lora}', 'masked: true'"})
   void throughKillsEachTaskHasOneAnswerAndOneCharge(String tuning, String masked)
       throws IOException {
+    policy = SitePolicy.builder().maxHours(1.0).build(); // so that exchanges are counted
     Set<List<Object>> killed = new HashSet<>();
     kills =
         (who, moment) ->
@@ -256,5 +257,14 @@ class NoisyHeadJobTest extends VirtualFederation {
     assertThat(older.objection(fallback)).isEmpty();
     assertThat(JobMethod.name(fallback))
         .hasValue("LoRA with a head that is trained by local steps, under DP-SGD");
+  }
+
+  @Test
+  void aTrustedListThatIsTooShortSpendsNothing() throws IOException {
+    trust("b");
+    submit(job("", 3, SHARED), 4);
+    time.advance(60_000);
+    assertThat(logged()).contains("shared noise relies on 2 others");
+    assertThat(account("a").statement().spent()).isZero();
   }
 }

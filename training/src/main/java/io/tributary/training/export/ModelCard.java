@@ -73,13 +73,20 @@ record ModelCard(
                 escaped(name),
                 adapter ? "LoRA adapter" : "model",
                 code(architecture),
-                missingWeightsNote() + baseNote(),
+                missingWeightsNote()
+                    + baseNote()
+                    + (adapter && model.tuning().kind() == TuningRules.Kind.HEAD_ONLY
+                        ? "\nOnly the head was trained, so the LoRA matrices change nothing.\n"
+                        : ""),
                 escaped(history.origin().text()),
                 history.jobs().stream().map(ModelCard::item).collect(Collectors.joining()),
                 (history.privacy().status() == ModelPrivacy.Status.UNKNOWN
                         ? "'s privacy is "
                         : " is ")
-                    + escaped(history.privacy().statement()),
+                    + escaped(history.privacy().statement())
+                    + (history.privacy().status() == ModelPrivacy.Status.PRIVATE
+                        ? "\n\nThat is differential privacy: the smaller epsilon is, the less the model can reveal of any one record."
+                        : ""),
                 evaluation()
                     .map(this::scores)
                     .orElse("No scores were recorded with this copy of the model."));

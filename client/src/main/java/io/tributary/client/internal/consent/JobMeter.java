@@ -11,6 +11,9 @@ import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.program.Release;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.wire.TaskId;
@@ -59,12 +62,7 @@ public final class JobMeter {
       boolean sums = order.stage().isExchange();
       long updates = before.updates() + (order.id().kind() == TaskId.Kind.TRAIN && !sums ? 1 : 0);
       long exchanges = Objects.requireNonNullElse(before.exchanges(), 0L);
-      if (sums
-          && exchanges
-              >= RoundProgram.of(order.terms().job())
-                  .release(order.step().payload())
-                  .orElseThrow()
-                  .maxCount()) {
+      if (sums && exchanges >= maxExchanges(order.terms().job(), policy)) {
         throw new TaskRefusedException(
             "the job has used up the " + exchanges + " exchanges that may solve its head",
             Outlook.LASTING.cause(null));
@@ -114,6 +112,17 @@ public final class JobMeter {
                     sums && result != null ? Long.valueOf(exchanges + 1) : before.exchanges())));
       }
     };
+  }
+
+  /** A noisy head needs all its exchanges, so stored answers that are sent again get room too. */
+  private static long maxExchanges(JobSpec job, SitePolicy policy) {
+    Release sums = RoundProgram.of(job).headSums().orElseThrow();
+    long affordable =
+        policy.maxBytes() == null
+            ? Long.MAX_VALUE
+            : (policy.maxBytes() - (Exchanges.areAllOf(job) ? 0 : job.rounds() * job.updateBytes()))
+                / sums.maxBytes();
+    return sums.payload().hasNoise() ? Math.min(2L * sums.maxCount(), affordable) : sums.maxCount();
   }
 
   private static Used used(Path file) throws IOException {

@@ -4,6 +4,7 @@ import io.tributary.client.SitePolicy;
 import io.tributary.client.internal.analysis.AnalysisPolicy;
 import io.tributary.common.algorithm.QFedAvg;
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Statistics;
@@ -21,6 +22,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.slf4j.LoggerFactory;
 
 /** Checks a job against a {@link SitePolicy}. The coordinator may hear every objection. */
 public final class PolicyChecks {
@@ -53,7 +55,28 @@ public final class PolicyChecks {
         ? Optional.of(
             "the model has %s bytes but this site's policy.max-model-bytes is %s"
                 .formatted(bytes, policy.maxModelBytes()))
-        : objectionToSum(policy, job).or(() -> objectionToTerms(policy, job));
+        : objectionToSum(policy, job)
+            .or(() -> objectionToTrust(policy, job))
+            .or(() -> objectionToTerms(policy, job));
+  }
+
+  /** The members are checked only after round 0, whose evaluation already spends budget. */
+  private static Optional<String> objectionToTrust(SitePolicy policy, JobSpec job) {
+    if (!Exchanges.shareNoise(job) || policy.trustedSites() == null) {
+      return Optional.empty();
+    }
+    int others = job.round().quorum() - 1;
+    try {
+      int listed = TrustedSites.trusted(policy).size();
+      return listed >= others
+          ? Optional.empty()
+          : Optional.of(
+              "this site's policy.trusted-sites lists %d sites, but shared noise relies on %d others: list all sites of the job"
+                  .formatted(listed, others));
+    } catch (UserErrorException e) {
+      LoggerFactory.getLogger(PolicyChecks.class).error("{}", e.getMessage());
+      return Optional.of("this site cannot read its policy.trusted-sites");
+    }
   }
 
   public static Stream<String> columnsOf(JobSpec job) {

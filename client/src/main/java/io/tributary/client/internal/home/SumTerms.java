@@ -56,7 +56,7 @@ public record SumTerms(
                 List.of(job.seed(), job.rounds(), job.model(), job.data(), job.local()))),
         fixed ? members.stream().map(SiteName::value).toList() : null,
         null,
-        Exchanges.areIn(job) ? vectorsOf(job).hex() : null);
+        Exchanges.areIn(job) && !Exchanges.areNoisy(job) ? vectorsOf(job).hex() : null);
   }
 
   /**

@@ -22,7 +22,6 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.Exchanges;
-import io.tributary.common.exchange.HeadNoise;
 import io.tributary.common.exchange.PrivateOutlook;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.DraftedSettings;
@@ -348,7 +347,22 @@ public final class SpendAccount {
             ? "A record is a person, with all of that person's rows."
             : "A record is ONE row or text. If a person has several, state data.person in the"
                 + " site's file.");
-    new HeadNoise(job).trust().ifPresent(lines::add);
+    if (Exchanges.shareNoise(job)) {
+      Plan alone =
+          Kinds.with(plan, "sums", Kinds.with(plan.sums(), "sigma", plan.sums().ownSigma()));
+      IntToDoubleFunction withoutTrust =
+          order ->
+              new RunSpending().with(alone, alone.length(), order)
+                  + chargedTo(plan.datasetName()).values().stream()
+                      .mapToDouble(run -> run.spentWithoutTrust(order))
+                      .sum();
+      lines.add(
+          String.format(
+              Locale.ROOT,
+              "That relies on the trusted sites. This site's own noise is %.2f, by which what is spent and this job come to %.2f.",
+              plan.sums().ownSigma(),
+              Accountant.epsilon(withoutTrust, now.delta())));
+    }
     PrivateOutlook.warning(
             job, Collections.nCopies(job.round().cohort(), (long) terms.split().training().length))
         .ifPresent(why -> lines.add("Warning, if no other site is larger: " + why));
@@ -367,7 +381,7 @@ public final class SpendAccount {
       lines.add(
           String.format(
               Locale.ROOT,
-              "The head, as options of `client budget --add`: --rate 1 --steps %d --noise %.2f",
+              "To enter the cost of all its exchanges in another home, give `client budget --add` these: --rate 1 --steps %d --noise %.2f",
               plan.sums().schedule().unitsIn(plan.length()),
               plan.sums().sigma()));
     }
@@ -415,7 +429,7 @@ public final class SpendAccount {
     }
     if (plan.sums() != null) { // a head that is half solved is not worth its budget
       throw refused(
-          "this site's privacy budget would be spent before the head is solved: lower the job's privacy.epsilon");
+          "this site's privacy budget would be spent before the head is solved: lower the job's privacy.epsilon, or stop a job that has reserved it");
     }
     int more =
         IntStream.range(1, toCome)

@@ -116,7 +116,7 @@ final class ClientTrainingTest {
 
   private LocalEvaluation evaluated(LocalEvaluation evaluation) throws IOException {
     TaskOrder order = order(TestJobs.job());
-    return training(null, evaluation).evaluate(order, received(order), CONTROL);
+    return training(null, evaluation).evaluate(order, received(order), CONTROL).evaluation();
   }
 
   private static byte[] bytes(ReadyUpdate update) throws IOException {

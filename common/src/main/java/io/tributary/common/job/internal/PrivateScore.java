@@ -21,11 +21,13 @@ public enum PrivateScore {
   private static final double MAX_ERROR = 2;
 
   public static PrivateScore of(JobSpec job) {
-    return switch (job.objective()) {
-      case CLASSIFICATION, MULTI_LABEL, TOKEN_CLASSIFICATION -> ACCURACY;
-      case REGRESSION -> CAPPED_RMSE;
-      default -> CAPPED_LOSS;
-    };
+    return job.model().external() != null
+        ? CAPPED_LOSS
+        : switch (job.objective()) {
+          case CLASSIFICATION, MULTI_LABEL, TOKEN_CLASSIFICATION -> ACCURACY;
+          case REGRESSION -> CAPPED_RMSE;
+          default -> CAPPED_LOSS;
+        };
   }
 
   /** Returns the cap of a record's loss: twice that of a model that knows nothing. */
