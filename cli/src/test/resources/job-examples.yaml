@@ -309,7 +309,7 @@ privacy.members:
 privacy.protect:
   privacy: {protect: none}
 privacy.shared-noise:
-  privacy: {protect: record, epsilon: 3, delta: 1.0e-5, shared-noise: false}
+  privacy: {shared-noise: false}
 purpose:
   purpose: Predict readmission within 30 days
 reference:

@@ -108,7 +108,11 @@ final class UpdateExplanationTest {
                     "answer_counts",
                     "answer_sums",
                     "statistics_json",
-                    "answer_ranks")));
+                    "answer_ranks",
+                    "privacy.persons",
+                    "privacy.score_total",
+                    "privacy.score_noise",
+                    "privacy.renyi_costs")));
     assertThat(explanation.text())
         .contains(
             "update.total_bytes, update.chunk_bytes, update.chunk_digests, weight, metrics",

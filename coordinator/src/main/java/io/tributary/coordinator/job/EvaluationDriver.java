@@ -7,6 +7,7 @@ import io.tributary.common.wire.ProtocolException;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.EvaluationReport;
+import io.tributary.common.wire.v1.PrivateReport;
 import io.tributary.common.wire.v1.TaskStage;
 import io.tributary.coordinator.round.EvaluationEvent;
 import io.tributary.coordinator.round.EvaluationMachine;
@@ -123,13 +124,23 @@ final class EvaluationDriver extends Phase {
               AnswerSums.of(report.getAnswerCountsList(), report.getAnswerSumsList())
                   .withRanks(report.getAnswerRanksList()),
               Statistics.read(report.getStatisticsJson().toByteArray(), context.spec()),
-              report.hasPrivacy() && context.spec().protectsRecords() ? report.getPrivacy() : null);
+              report.hasPrivacy() && context.spec().protectsRecords()
+                  ? privacy(report.getPrivacy())
+                  : null);
       loss.answers().requirePossible(context.spec(), loss.exampleCount());
       event = new EvaluationEvent.Reported(context.now(), site, loss);
     } catch (IllegalArgumentException e) {
       event = new EvaluationEvent.ReportRefused(context.now(), site, e.getMessage());
     }
     handle(event);
+  }
+
+  private static HeldOutLoss.Privacy privacy(PrivateReport report) {
+    return new HeldOutLoss.Privacy(
+        report.getPersons(),
+        report.getScoreTotal(),
+        report.getScoreNoise(),
+        report.getRenyiCostsList());
   }
 
   @Override

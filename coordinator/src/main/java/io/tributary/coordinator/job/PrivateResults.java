@@ -32,9 +32,9 @@ public final class PrivateResults {
     if (reports.isEmpty() || reports.stream().anyMatch(report -> report.privacy() == null)) {
       return null;
     }
-    boolean persons = reports.stream().allMatch(report -> report.privacy().getPersons());
+    boolean persons = reports.stream().allMatch(report -> report.privacy().persons());
     List<HeldOutLoss> scored =
-        reports.stream().filter(report -> report.privacy().getScoreNoise() > 0).toList();
+        reports.stream().filter(report -> report.privacy().scoreNoise() > 0).toList();
     if (scored.isEmpty() || !hasQuorum) {
       return new RoundRecord.Privacy(persons, null, null, null, costs(reports));
     }
@@ -44,14 +44,14 @@ public final class PrivateResults {
             0,
             Math.min(
                 1,
-                scored.stream().mapToDouble(report -> report.privacy().getScoreTotal()).sum()
+                scored.stream().mapToDouble(report -> report.privacy().scoreTotal()).sum()
                     / records));
     Interval shares =
         interval(
             share,
             records,
             scored.stream()
-                .mapToDouble(report -> Math.pow(report.privacy().getScoreNoise(), 2))
+                .mapToDouble(report -> Math.pow(report.privacy().scoreNoise(), 2))
                 .sum());
     PrivateScore score = PrivateScore.of(job);
     return new RoundRecord.Privacy(
@@ -80,13 +80,13 @@ public final class PrivateResults {
 
   private static @Nullable List<Double> costs(List<HeldOutLoss> reports) {
     int orders = Accountant.ORDERS.size();
-    return reports.stream().anyMatch(report -> report.privacy().getRenyiCostsCount() != orders)
+    return reports.stream().anyMatch(report -> report.privacy().renyiCosts().size() != orders)
         ? null
         : IntStream.range(0, orders)
             .mapToDouble(
                 i ->
                     reports.stream()
-                        .mapToDouble(report -> report.privacy().getRenyiCosts(i))
+                        .mapToDouble(report -> report.privacy().renyiCosts().get(i))
                         .max()
                         .orElseThrow())
             .mapToObj(cost -> BigDecimal.valueOf(cost).round(UPWARDS).doubleValue())

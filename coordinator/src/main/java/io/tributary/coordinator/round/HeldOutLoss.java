@@ -6,7 +6,6 @@ import io.tributary.common.config.Checks;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Statistics;
-import io.tributary.common.wire.v1.PrivateReport;
 import java.util.List;
 
 /**
@@ -25,7 +24,17 @@ public record HeldOutLoss(
     long exampleCount,
     AnswerSums answers,
     Statistics statistics,
-    PrivateReport privacy) {
+    Privacy privacy) {
+  /** What the protocol's {@code PrivateReport} says. */
+  public record Privacy(
+      boolean persons, double scoreTotal, double scoreNoise, List<Double> renyiCosts) {
+    public Privacy {
+      Checks.range("score_total", scoreTotal, -MAX_LOSS, MAX_LOSS);
+      Checks.range("score_noise", scoreNoise, 0, MAX_LOSS);
+      renyiCosts.forEach(cost -> Checks.range("renyi_costs", cost, 0, MAX_LOSS));
+    }
+  }
+
   /**
    * A higher loss counts as this much, which keeps sums finite. A loss has the user's unit, so no
    * lower bound would do. Refused, it would leave the loss to whoever claims a low one.
@@ -44,11 +53,7 @@ public record HeldOutLoss(
     if (!(lossTotal >= 0)) {
       throw new IllegalArgumentException("loss_total is " + lossTotal + ": it must be at least 0");
     }
-    if (privacy != null) {
-      Checks.range("score_total", privacy.getScoreTotal(), -MAX_LOSS, MAX_LOSS);
-      Checks.range("score_noise", privacy.getScoreNoise(), 0, MAX_LOSS);
-      privacy.getRenyiCostsList().forEach(cost -> Checks.range("renyi_costs", cost, 0, MAX_LOSS));
-    }
+
     lossTotal = Math.min(lossTotal, MAX_LOSS * exampleCount);
   }
 
