@@ -140,10 +140,10 @@ class TrainedModelsTest extends ExampleFederation {
     for (String file : List.of("README.md", HistoryFile.NAME)) {
       assertThat(directory.resolve("adapter").resolve(file))
           .content()
-          .contains(
-              "private: epsilon 6.0, delta 2.0E-5",
-              "does not cover the initial weights",
-              "the classes")
+          // Gaussian jobs of epsilon 3 compose to 4.3, 5.3 and 6.2. The secret split moves that a
+          // little.
+          .containsPattern("private: epsilon 4\\.[2-4]\\d?, delta 2.0E-5")
+          .contains("does not cover the initial weights", "the classes")
           .doesNotContain("north", "south");
     }
     run(0, "model export --model ~model --format peft --name-sites --out ~named");
@@ -152,12 +152,12 @@ class TrainedModelsTest extends ExampleFederation {
         .contains("north: 1 of 1 rounds", "| loss |");
 
     complete("again", "job clone second --name again");
-    assertThat(run(0, "job show again" + FED)).contains("private: epsilon 6.0", "job first");
+    assertThat(run(0, "job show again" + FED)).contains("private: epsilon 4.", "job first");
 
     tune("third", "adapter");
     String simulate = "simulate --job ~job.yaml --data ~north.csv --label topic --sites 2";
     assertThat(run(0, simulate + " --out ~run"))
-        .contains("private: epsilon 9.0", "2 simulated sites");
+        .contains("private: epsilon 5.", "2 simulated sites");
     run(0, "model merge --model ~run --out ~merged");
     run(0, "model export --model ~merged --format safetensors --out ~exported");
     run(0, "model import --model ~exported --out ~imported");
@@ -166,7 +166,7 @@ class TrainedModelsTest extends ExampleFederation {
     assertThat(history.path("jobs").findValuesAsText("name"))
         .containsExactly("first", "second", "third", "fourth");
     assertThat(history.at("/origin/name").asText()).isEqualTo("tiny");
-    assertThat(history.at("/privacy/epsilon").asDouble()).isEqualTo(12);
+    assertThat(history.at("/privacy/epsilon").asDouble()).isBetween(6.1, 6.4);
   }
 
   private void restoreAndShowTo(String site) throws Exception {

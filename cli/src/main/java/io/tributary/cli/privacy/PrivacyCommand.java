@@ -219,8 +219,14 @@ public final class PrivacyCommand extends Noun {
                     found.rate(),
                     found.noise());
                 out.printf(
-                    "Of %d guesses, %d were right. Guessing from the job's public seed got %d right.%n",
-                    EpsilonAudit.GUESSES, found.right(), found.rightBySeed());
+                    "Of %d guesses, %d were right.%s%n",
+                    EpsilonAudit.GUESSES,
+                    found.right(),
+                    Exchanges.areNoisy(stated) && found.rate() == 1
+                        ? ""
+                        : " Guessing from the job's public seed got "
+                            + found.rightBySeed()
+                            + " right.");
                 out.printf(
                     Locale.ROOT,
                     "epsilon is at least %.2f by this audit (95 %% sure), and at most %.2f by the accountant (delta %s).%n",

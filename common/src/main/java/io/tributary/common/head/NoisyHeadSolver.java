@@ -33,6 +33,9 @@ public final class NoisyHeadSolver {
   private static final double DOMINANT = 0.75;
   private static final double SLIGHT_NOISE = 0.002;
 
+  /** Clipped gradients fit a median, which for a skewed number is about so far from the mean. */
+  private static final double MEDIAN_GAP = 0.2;
+
   private static final double MAX_SHIFT = 1.5;
 
   private final HeadShape shape;
@@ -277,7 +280,9 @@ public final class NoisyHeadSolver {
             case LOGISTIC -> measured / ClippedSums.curvatureFactor(shape);
             case SQUARED -> sums.records() / ClippedSums.clippingNorm(shape, tags, NoisyQuery.BIAS);
           };
-      double expected = Math.min(signal, curvature * curvature);
+      double least =
+          shape.loss() == HeadShape.Loss.SQUARED ? Math.pow(MEDIAN_GAP * curvature, 2) : 0;
+      double expected = Math.max(least, Math.min(signal, curvature * curvature));
       if (!descent.lacks(sums, output)) {
         standardization.shift(
             head,

@@ -149,6 +149,8 @@ public record ModelPrivacy(
         jobs.stream().map(job -> Optional.ofNullable(job.dpSgd()).map(DpSgd::persons)).toList();
     if (persons.contains(Optional.of(false))) {
       return " At some or all sites a record is one row, text or image, so a person with several is protected less.";
+    } else if (jobs.get(jobs.size() - 1).sites() == null) {
+      return ""; // a history from the settings alone has not asked
     }
     return persons.contains(Optional.<Boolean>empty())
         ? " It is not known whether a record is a person or a row."

@@ -1,6 +1,7 @@
 package io.tributary.common.head;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
 import io.tributary.common.job.AnswerSums;
@@ -12,6 +13,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -42,8 +44,13 @@ class NoisyHeadSolverTest {
 
   /** The noise is that of epsilon 3. The last site answers only so many exchanges. */
   private static float[] solve(HeadShape shape, List<List<HeadRecord>> sites, int answersOfLast) {
+    return solve(shape, sites, answersOfLast, new SecretStream(new byte[32]));
+  }
+
+  private static float[] solve(
+      HeadShape shape, List<List<HeadRecord>> sites, int answersOfLast, SecretStream noise) {
     NoisyHeadSolver solver = new NoisyHeadSolver(shape, false, false, 32);
-    SecretStream noise = new SecretStream(new byte[32]);
+
     double[][] counts = new double[sites.size()][0];
     float[] head = new float[shape.size()];
     for (int done = 0; done < 32; done++) {
@@ -155,5 +162,27 @@ class NoisyHeadSolverTest {
                   .count())
           .isGreaterThan(170);
     }
+  }
+
+  /** The targets have the mean 0, and the median −0.31. */
+  @Test
+  void aSkewedNumberIsNotUnderstatedAtASmallSite() {
+    HeadShape shape = new HeadShape(HeadShape.Loss.SQUARED, WIDTH, 1, true);
+    SecretStream noise = new SecretStream(new byte[32]);
+    double mean = 0;
+    for (int run = 0; run < 60; run++) {
+      List<HeadRecord> site =
+          Stream.generate(() -> record(vector(), (float) (-Math.log(random.nextDouble()) - 1)))
+              .limit(250)
+              .toList();
+      float[] head = solve(shape, List.of(site), 32, noise);
+      mean +=
+          site.stream()
+                  .mapToDouble(each -> answer(shape, head, each.vectors().get(0))[0])
+                  .average()
+                  .orElseThrow()
+              / 60;
+    }
+    assertThat(mean).isCloseTo(0, within(0.06));
   }
 }

@@ -106,10 +106,13 @@ public final class PrivateResults {
     return scoreIn(newest)
             .map(
                 found ->
-                    "On the validation records, the %s is %s. The interval includes the noise. "
+                    "On the validation records, the %s is %s. The interval includes the noise. %s"
                         .formatted(
                             PrivateScore.of(job).title(job),
-                            Scores.shown(found.value(), found.interval())))
+                            Scores.shown(found.value(), found.interval()),
+                            PrivateScore.of(job) == PrivateScore.ACCURACY
+                                ? "If one answer is far more frequent than the others, a useless model is often right too. "
+                                : ""))
             .orElse("")
         + String.format(
             Locale.ROOT,
@@ -131,7 +134,7 @@ public final class PrivateResults {
     double sites = (double) scored.sites().stream().filter(site -> site.loss() != null).count();
     return String.format(
         Locale.ROOT,
-        "Noise alone moves it by up to about %.3f.",
+        "Noise gives each loss a 95%% margin of about %.3f.",
         Z * sigma * PrivateScore.maxLoss(job) * Math.sqrt(sites) / scored.exampleCount());
   }
 }

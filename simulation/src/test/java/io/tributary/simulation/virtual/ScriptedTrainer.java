@@ -25,6 +25,8 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.time.Instant;
+import java.time.ZoneOffset;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Random;
@@ -74,7 +76,8 @@ final class ScriptedTrainer implements LocalTrainer {
     if (!task.job().asksStatistics()) {
       return new LocalEvaluation(number + task.round(), 1);
     }
-    SiteStatistics statistics = new SiteStatistics(table, home, 5, Clock.systemUTC());
+    Clock recordedOn = Clock.fixed(Instant.parse("2026-12-31T12:00:00Z"), ZoneOffset.UTC);
+    SiteStatistics statistics = new SiteStatistics(table, home, 5, recordedOn);
     return new LocalEvaluation(
         0, 1, AnswerSums.NONE, statistics.answer(task.job(), true, () -> {}));
   }
