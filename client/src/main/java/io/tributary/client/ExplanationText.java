@@ -60,6 +60,9 @@ record ExplanationText(UpdateExplanation leaving) {
               + "For each evaluation: the sum of the losses of %,d validation records, with noise,"
               + " and that count.",
           leaving.evaluationExamples());
+      if (leaving.withheld().isEmpty()) {
+        line(out, "For the last model: also one score, such as its accuracy, with noise.");
+      }
     } else {
       String evaluation = "\nFor each evaluation: the sum of the losses over %,d predictions";
       line(out, evaluation, leaving.evaluationExamples());

@@ -21,17 +21,13 @@ import io.tributary.client.train.PrivateData;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.exchange.Exchanges;
-import io.tributary.common.exchange.PrivateOutlook;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.internal.DraftedSettings;
 import io.tributary.common.privacy.Accountant;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.store.HomeLock;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.TaskId;
-import io.tributary.training.PrivateSteps;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -307,103 +303,18 @@ public final class SpendAccount {
   /** What is promised of a job, and what it costs, for people. */
   public synchronized List<String> explain(PrivateTerms terms) {
     Plan plan = plan(terms, "");
-    JobSpec job = terms.job();
-    IntToDoubleFunction cost = order -> new RunSpending().with(plan, plan.length(), order);
-    SiteBudget budget = budgets.covering(job);
-    Statement now = statement(plan.datasetName());
-    List<String> lines = new ArrayList<>();
-    lines.add(
-        String.format(
-            Locale.ROOT,
-            "Private: each of %,d records, epsilon %.2f (delta %s) for %d rounds; noise %.2f times"
-                + " what one record can add.",
-            terms.data().records().count(),
-            job.privacy().epsilon(),
-            shown(job.privacy().delta()),
-            job.rounds(),
-            plan.sums() == null ? plan.sigma() : plan.sums().sigma()));
-    lines.add(
-        String.format(
-            Locale.ROOT,
-            "Budget: %.2f of %s spent (delta %s); this job %.2f, together %.2f.",
-            now.spent(),
-            budget == null ? "no bound" : String.format(Locale.ROOT, "%.2f", budget.epsilon()),
-            shown(now.delta()),
-            Accountant.epsilon(cost, now.delta()),
-            Accountant.epsilon(
-                order -> promised(plan.datasetName(), null, order) + cost.applyAsDouble(order),
-                now.delta())));
-    lines.add(
-        terms.validates()
-            ? String.format(
-                Locale.ROOT,
-                "Each validation loss of this site has a noise of about %.2f.",
-                PrivateSteps.lossSpread(job, NoisePlan.lossSigma(plan.judgeSigma()))
-                    / PrivateSteps.LOSS_UNITS
-                    / terms.split().heldOut().length)
-            : "With this split the site has no validation record, so it trains and reports no loss. With another split, a loss with noise leaves.");
-    lines.add(
-        terms.data().records().arePersons()
-            ? "A record is a person, with all of that person's rows."
-            : "A record is ONE row or text. If a person has several, state data.person in the"
-                + " site's file.");
-    if (Exchanges.shareNoise(job)) {
-      Plan alone =
-          Kinds.with(plan, "sums", Kinds.with(plan.sums(), "sigma", plan.sums().ownSigma()));
-      IntToDoubleFunction withoutTrust =
-          order ->
-              new RunSpending().with(alone, alone.length(), order)
-                  + chargedTo(plan.datasetName()).values().stream()
-                      .mapToDouble(run -> run.spentWithoutTrust(order))
-                      .sum();
-      lines.add(
-          String.format(
-              Locale.ROOT,
-              "That relies on the trusted sites. This site's own noise is %.2f, by which what is spent and this job come to %.2f.",
-              plan.sums().ownSigma(),
-              Accountant.epsilon(withoutTrust, now.delta())));
-    }
-    PrivateOutlook.warning(
-            job, Collections.nCopies(job.round().cohort(), (long) terms.split().training().length))
-        .ifPresent(why -> lines.add("Warning, if no other site is larger: " + why));
-    if (!fits(plan, null, cost) && budget.partial() && plan.sums() == null) {
-      lines.add(
-          "The budget lasts for %d of these rounds. If round.quorum needs this site, the job then fails, and what was spent stays spent."
-              .formatted(
-                  IntStream.range(1, job.rounds())
-                      .takeWhile(
-                          rounds ->
-                              fits(
-                                  plan, null, order -> new RunSpending().with(plan, rounds, order)))
-                      .count()));
-    }
-    if (plan.sums() != null) {
-      lines.add(
-          String.format(
-              Locale.ROOT,
-              "To enter the cost of all its exchanges in another home, give `client budget --add` these: --rate 1 --steps %d --noise %.2f",
-              plan.sums().schedule().unitsIn(plan.length()),
-              plan.sums().sigma()));
-    }
-    if (!Exchanges.areAllOf(job)) {
-      lines.add(
-          String.format(
-              Locale.ROOT,
-              "As options of `client budget --add`: --records %d --batch-size %d --steps %d --rounds"
-                  + " %d --noise %.2f --judge-noise %.2f",
-              terms.split().training().length,
-              job.local().batchSize(),
-              plan.steps(),
-              plan.rounds(),
-              plan.sigma(),
-              plan.judgeSigma()));
-    }
-    DraftedSettings.caveat(DraftedSettings.of(job)).ifPresent(lines::add);
-    if (file == null) {
-      lines.add(
-          "The split is drawn when the site first starts: counts and noise will differ a little.");
-    }
-    return lines;
+    String dataset = plan.datasetName();
+    return new SpendForecast(
+            budgets.covering(terms.job()),
+            statement(dataset),
+            order -> promised(dataset, null, order),
+            order ->
+                chargedTo(dataset).values().stream()
+                    .mapToDouble(run -> run.spentWithoutTrust(order))
+                    .sum(),
+            cost -> fits(plan, null, cost),
+            file != null)
+        .lines(terms, plan);
   }
 
   private Plan plan(PrivateTerms terms, String jobDigest) {
