@@ -193,6 +193,21 @@ public final class AdminClient implements JobReader {
         if (submission.isPlain() || !plain.hasNext() || !e.getMessage().contains("unknown key ")) {
           throw e;
         }
+        if (Exchanges.needSecondVersion(sent)) { // it would drop local.head in silence
+          LoggerFactory.getLogger(AdminClient.class)
+              .warn(
+                  "The job trains its head, which is weaker, because the coordinator is of an older release.");
+          List<JobSpec> older =
+              submission.fallbacks().stream()
+                  .filter(job -> !Exchanges.needSecondVersion(job))
+                  .toList();
+          return offer(
+              path,
+              new Submission(
+                  older.isEmpty() ? Exchanges.without(sent) : older.get(0),
+                  older,
+                  submission.openKeys()));
+        }
         if (submission.stated().isPresent()) {
           return offer(path, submission.withoutStatedKeys());
         }

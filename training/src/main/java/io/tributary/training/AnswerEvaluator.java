@@ -70,6 +70,7 @@ final class AnswerEvaluator {
   private void addSlot(float[] logits, TokenBatch batch, int slot) {
     if (values != null) {
       values.add(logits, batch, slot);
+      targets++;
       return;
     }
     int target = batch.target(slot);
@@ -106,6 +107,10 @@ final class AnswerEvaluator {
       answer++;
     }
     return answer;
+  }
+
+  long targetCount() {
+    return targets;
   }
 
   /** All that was added. */

@@ -259,7 +259,7 @@ public final class TrainingEngine implements AutoCloseable {
     if (examples.count() == 0) {
       return evaluator.evaluation();
     }
-    Consumer<TokenBatch> told = batch -> progress.accept(evaluator.evaluation().targetCount());
+    Consumer<TokenBatch> told = batch -> progress.accept(evaluator.targetCount());
     if (job != null && Exchanges.areIn(job)) {
       try (HeadVectors cached = headVectors(parameters)) {
         Consumer<TokenBatch> add = batch -> evaluator.add(cached::logitsAtTargets, batch);

@@ -259,7 +259,8 @@ public final class ModelAggregator {
     int vectors = ServerStep.stateVectors(step.optimizer(), step.algorithm());
     long expected = stateAt(step, vectors, 0) * Float.BYTES;
     long actual = opened.sizeBytes();
-    if (actual != expected) {
+    if (actual < expected) { // the state of a head's solver may follow
+
       opened.close();
       throw new IOException(
           "%s has %s bytes but %s state vectors of %s values need %s"

@@ -1,6 +1,8 @@
 package io.tributary.common.analysis;
 
 import io.tributary.common.algorithm.MaskFormat;
+import java.util.Arrays;
+import java.util.function.IntToLongFunction;
 
 /**
  * How words are sent: cut into limbs that are small enough for a masked sum, with or without masks.
@@ -18,9 +20,14 @@ public final class SumFormat {
 
   /** The format for sums of so many sites. */
   public SumFormat(int sites) {
+    this(sites, SumWriter.WORD_BITS);
+  }
+
+  /** The same for words that are at most 2 to this power. */
+  public SumFormat(int sites, int wordBits) {
     masks = MaskFormat.forBounds(sites, 1, 1);
     limbBits = masks.scaleBits() + 1;
-    limbs = SumWriter.WORD_BITS / limbBits + 1;
+    limbs = wordBits / limbBits + 1;
   }
 
   /** The numbers in which limbs are masked and added. */
@@ -51,9 +58,16 @@ public final class SumFormat {
   /** The sums of words, from the sums of their values. */
   public long[] join(long[] values) {
     long[] words = new long[values.length / limbs];
-    for (int i = 0; i < values.length; i++) {
-      words[i / limbs] += values[i] << (i % limbs * limbBits);
-    }
+    Arrays.setAll(words, word -> join(index -> values[index], values(word)));
     return words;
+  }
+
+  /** The sum of the word whose values begin at this index. */
+  public long join(IntToLongFunction values, int first) {
+    long word = 0;
+    for (int limb = 0; limb < limbs; limb++) {
+      word += values.applyAsLong(first + limb) << (limb * limbBits);
+    }
+    return word;
   }
 }

@@ -58,7 +58,9 @@ public final class FineTuningDefaults {
     PATIENT_IDS(Release.D3DFAFFE, Sites.NEWER),
     BEST_ROUND(Release.D3DFAFFE, Sites.ALL),
     SGD_RATE(Release.F0BE87FC, Sites.ALL),
-    NOISY_HEAD(Release.F0BE87FC, Sites.NEWER);
+    NOISY_HEAD(Release.F0BE87FC, Sites.NEWER),
+    SOLVED_HEAD_2(Release.F0BE87FC, Sites.NEWER),
+    ROUNDS_BY_SIZE(Release.F0BE87FC, Sites.ALL);
 
     /** The releases that read {@code model.from}, newest first. */
     public enum Release {

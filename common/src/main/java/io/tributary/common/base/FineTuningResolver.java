@@ -65,7 +65,11 @@ final class FineTuningResolver {
     if (stated.asksForSolvedHead() && !Exchanges.areIn(solved.job())) {
       throw new IllegalArgumentException(HeadObstacles.refusal(solved.job()));
     }
-    return Exchanges.areIn(solved.job()) ? solved : trained;
+    boolean tooNew =
+        Exchanges.needSecondVersion(solved.job())
+            && !stated.asksForSolvedHead()
+            && !stated.takes(NewDefault.SOLVED_HEAD_2);
+    return Exchanges.areIn(solved.job()) && !tooNew ? solved : trained;
   }
 
   private StatedJob.Resolved resolve(IntSupplier sites, boolean solvesHead) {

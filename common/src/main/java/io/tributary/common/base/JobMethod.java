@@ -4,7 +4,6 @@ import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.algorithm.Algorithm;
 import io.tributary.common.algorithm.Custom;
 import io.tributary.common.algorithm.LocalTraining;
-import io.tributary.common.algorithm.ServerRules;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
@@ -90,7 +89,7 @@ public final class JobMethod {
     // The defaults that go with a trained head are not its cause.
     JobSpec chosen = job;
     if (!Custom.isIn(job.aggregation(), job.server())) {
-      chosen = stated.choseServerOf(job) ? chosen : chosen.withServer(ServerRules.DEFAULT);
+
       chosen =
           stated.states("aggregation")
               ? chosen

@@ -23,6 +23,17 @@ public final class Exchanges {
     return job.local().head() == LocalTraining.Head.NOISY;
   }
 
+  /**
+   * Whether it solves a head that release f0be87fc would train: a large one, or one beside error
+   * feedback or a server optimizer's state.
+   */
+  public static boolean needSecondVersion(JobSpec job) {
+    return areIn(job)
+        && (layer(job).shape().isLarge()
+            || job.update().encoding().feedsErrorBack()
+            || job.server().optimizer().stateVectors() > 0);
+  }
+
   /** Whether each site adds only a part of that noise. */
   public static boolean shareNoise(JobSpec job) {
     return job.privacy() != null && job.privacy().sharedNoise() != null;

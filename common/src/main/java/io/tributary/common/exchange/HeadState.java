@@ -1,5 +1,6 @@
 package io.tributary.common.exchange;
 
+import io.tributary.common.head.Coefficients;
 import io.tributary.common.head.HeadSolver;
 import io.tributary.common.head.HeadSums;
 import io.tributary.common.head.StoredFields;
@@ -8,13 +9,13 @@ import io.tributary.common.model.KebabCase;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.MathContext;
-import java.nio.file.Path;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a job with a solved head stands. It takes the place of a server optimizer's state, so it is
- * stored, signed and replayed as that is.
+ * Where a job with a solved head stands. It shares a file with the server optimizer's state, so it
+ * is stored, signed and replayed as that is.
  *
  * <pre>
  * with adapters:  solve ─► round 1 ─► … ─► last round, which ends with a second solve
@@ -22,7 +23,6 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 public final class HeadState implements SolverState {
-  private static final int FORMAT = 1;
 
   private final JobSpec job;
   private final HeadSolver solver;
@@ -69,34 +69,22 @@ public final class HeadState implements SolverState {
   }
 
   /** The state before the first exchange. */
-  public HeadState(JobSpec job) {
+  public HeadState(JobSpec job, UnaryOperator<Coefficients> scratch) {
     this.job = job;
-    this.solver = new HeadSolver(Exchanges.layer(job).shape());
+    this.solver = new HeadSolver(Exchanges.layer(job).shape(), scratch);
     this.round = Exchanges.areAllOf(job) ? 1 : 0;
   }
 
   @Override
   public void store(StoredFields fields) throws IOException {
-    if (fields.count(FORMAT) != FORMAT) {
+    int format = Exchanges.needSecondVersion(job) ? 2 : 1;
+    if (fields.count(format) != format) {
       throw new IOException("the state of the head's solver is of a newer version of Tributary");
     }
     round = fields.count(round);
     exchanges = fields.count(exchanges);
     lastSequence = fields.count(lastSequence);
     solver.store(fields);
-  }
-
-  /** Returns the length of a job's state file, in floats. */
-  public static long values(JobSpec job) {
-
-    return new HeadState(job).length();
-  }
-
-  /** Reads a state file. There is none before the first exchange. */
-  public static HeadState read(JobSpec job, Optional<Path> path) throws IOException {
-    HeadState state = new HeadState(job);
-    state.load(path);
-    return state;
   }
 
   /** Returns what follows the model of a sequence. After the last round, that is one too many. */
@@ -128,7 +116,7 @@ public final class HeadState implements SolverState {
    *
    * @param total of the sites' sums; empty if one of the solve's sites is missing
    */
-  public float[] advance(int sequence, float[] offered, Optional<HeadSums> total) {
+  public Coefficients advance(int sequence, Coefficients offered, Optional<HeadSums> total) {
     round = after(sequence - 1).round();
     exchanges++;
     lastSequence = sequence;
@@ -141,8 +129,6 @@ public final class HeadState implements SolverState {
       solver.keep();
       return offered;
     }
-    float[] next = solver.next(offered, total.get());
-    SolverState.requireFinite(next);
-    return next;
+    return solver.next(offered, total.get());
   }
 }

@@ -1,12 +1,10 @@
 package io.tributary.common.exchange;
 
-import io.tributary.common.algorithm.AggregationRefusedException;
+import io.tributary.common.head.Coefficients;
 import io.tributary.common.head.StoredFields;
 import io.tributary.common.store.FloatFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Path;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** A solver's fields as a job's state file. */
@@ -15,7 +13,7 @@ public interface SolverState {
   /** Writes or reads all fields. */
   void store(StoredFields fields) throws IOException;
 
-  /** Returns the file's length in floats. */
+  /** Returns their length in floats. */
   default long length() {
     AtomicLong count = new AtomicLong();
     try {
@@ -26,35 +24,33 @@ public interface SolverState {
     return count.get();
   }
 
-  /** Reads the file. There is none before the first exchange. */
-  default void load(Optional<Path> path) throws IOException {
-    if (path.isPresent()) {
-      try (FloatFile file = FloatFile.open(path.get())) {
-        AtomicLong at = new AtomicLong();
-        store(values -> file.read(at.getAndAdd(values.length), values, 0, values.length));
-      }
-    }
+  /** Reads the fields from a place on. Large vectors stay in the file. */
+  default void read(FloatFile file, long first) throws IOException {
+    AtomicLong at = new AtomicLong(first);
+    store(
+        new StoredFields() {
+          @Override
+          public void floats(float[] values) throws IOException {
+            file.read(at.getAndAdd(values.length), values, 0, values.length);
+          }
+
+          @Override
+          public Coefficients vector(Coefficients values) {
+            return values.readFrom(file, at.getAndAdd(values.size()));
+          }
+        });
   }
 
-  /** Writes a state file, and returns its {@link FloatFile#checksum}. */
-  default long write(Path path) throws IOException {
-    AtomicLong at = new AtomicLong();
+  /** Writes the fields from a place on, and returns their {@link FloatFile#checksum}. */
+  default long write(FloatFile file, long first) throws IOException {
+    AtomicLong at = new AtomicLong(first);
     AtomicLong checksum = new AtomicLong();
-    try (FloatFile file = FloatFile.create(path)) {
-      store(
-          values -> {
-            requireFinite(values);
-            checksum.addAndGet(FloatFile.checksum(at.get(), values, 0, values.length));
-            file.write(at.getAndAdd(values.length), values, 0, values.length);
-          });
-    }
+    store(
+        values -> {
+          StoredFields.requireFinite(values);
+          checksum.addAndGet(FloatFile.checksum(at.get(), values, 0, values.length));
+          file.write(at.getAndAdd(values.length), values, 0, values.length);
+        });
     return checksum.get();
-  }
-
-  static void requireFinite(float[] values) {
-    if (FloatFile.firstNotFinite(values, 0, values.length) >= 0) {
-      throw new AggregationRefusedException(
-          "the sites' sums give no head, so a site has sent wrong numbers: state aggregation.max-share to train the head within bounds");
-    }
   }
 }

@@ -59,11 +59,23 @@ final class Dense {
     }
   }
 
+  static void add(double[] sum, float[] vector) {
+    for (int i = 0; i < vector.length; i++) {
+      sum[i] += vector[i];
+    }
+  }
+
   /** Returns {@code one + factor · other}. */
   static float[] plus(float[] one, double factor, float[] other) {
     float[] sum = one.clone();
     add(sum, factor, other);
     return sum;
+  }
+
+  static float[] times(double factor, float[] vector) {
+    float[] product = new float[vector.length];
+    add(product, factor, vector);
+    return product;
   }
 
   /** Returns a vector with a 1 appended. */

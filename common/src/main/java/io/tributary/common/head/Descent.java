@@ -3,6 +3,8 @@ package io.tributary.common.head;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.function.IntFunction;
+import java.util.function.UnaryOperator;
 
 /**
  * Minimizes the summed loss plus {@code ridge / 2} times the squared weights, one evaluation at a
@@ -19,10 +21,12 @@ final class Descent {
   private final FeatureSpace space;
   private final Lbfgs memory;
   private final float[] biasRidges;
+  private final UnaryOperator<Coefficients> scratch;
+  private Coefficients classMeans; // of a large head
 
   // Of the last head that was accepted, and without the penalty.
-  private float[] head;
-  private float[] gradient;
+  private Coefficients head;
+  private Coefficients gradient;
   private double loss = Double.NaN; // NaN: any head is accepted
 
   /**
@@ -30,28 +34,32 @@ final class Descent {
    *
    * @param gain the share of the objective that it is expected to save
    */
-  @SuppressWarnings("ArrayRecordComponent") // never compared
-  record Trial(float[] head, double gain) {}
+  record Trial(Coefficients head, double gain) {}
 
-  Descent(HeadShape shape, FeatureSpace space) {
+  Descent(HeadShape shape, FeatureSpace space, UnaryOperator<Coefficients> scratch) {
+    this.scratch = scratch;
     this.shape = shape;
     this.space = space;
-    this.memory = new Lbfgs(shape.size());
+    this.memory = new Lbfgs(shape, scratch);
     this.biasRidges = new float[shape.outputs()];
-    this.head = new float[shape.size()];
-    this.gradient = new float[shape.size()];
+    this.head = Coefficients.zeros(shape);
+    this.gradient = head;
+    this.classMeans = head;
   }
 
   void store(StoredFields fields) throws IOException {
     loss = fields.real(loss);
     fields.floats(biasRidges);
-    fields.floats(head);
-    fields.floats(gradient);
+    head = fields.vector(head);
+    gradient = fields.vector(gradient);
     memory.store(fields);
+    if (shape.isLarge()) {
+      classMeans = fields.vector(classMeans);
+    }
   }
 
   /** Forgets all that it knew of other vectors. */
-  void begin(HeadSums census, float[] start) {
+  void begin(HeadSums census, Coefficients start) {
     for (int output = 0; output < biasRidges.length; output++) {
       double count = census.byOutput[output];
       boolean lone =
@@ -62,13 +70,23 @@ final class Descent {
           };
       biasRidges[output] = lone ? (float) LONE_BIAS_RIDGE : 0;
     }
+    if (shape.isLarge()) {
+      classMeans =
+          scratch.apply(
+              space
+                  .gradient(census)
+                  .mapRows(
+                      (output, sum) ->
+                          Dense.times(
+                              census.byOutput[output] > 0 ? 1 / census.byOutput[output] : 0, sum)));
+    }
     memory.clear();
     jumpTo(start);
   }
 
   /** Goes on from a head that is still to be evaluated. */
-  void jumpTo(float[] start) {
-    head = start.clone();
+  void jumpTo(Coefficients start) {
+    head = start;
     loss = Double.NaN;
   }
 
@@ -77,25 +95,25 @@ final class Descent {
     return memory.isEmpty();
   }
 
-  float[] head() {
+  Coefficients head() {
     return head;
   }
 
   /** Accepts a head that has lowered the objective, or else returns one with a shorter step. */
-  Optional<float[]> acceptOrShorten(float[] tried, HeadSums sums, double ridge) {
-    float[] found = space.gradient(sums);
+  Optional<Coefficients> acceptOrShorten(Coefficients tried, HeadSums sums, double ridge) {
+    Coefficients found = scratch.apply(space.gradient(sums));
     if (!Double.isNaN(loss)) {
-      float[] step = Dense.plus(tried, -1, head);
-      memory.add(step, Dense.plus(found, -1, gradient));
-      double before = Dense.dot(step, Dense.plus(gradient, 1, penalty(head, ridge)));
-      double after = Dense.dot(step, Dense.plus(found, 1, penalty(tried, ridge)));
+      Coefficients step = tried.plus(-1, head);
+      memory.add(step, found.plus(-1, gradient));
+      double before = step.dot(gradient.plus(1, penalty(head, ridge)));
+      double after = step.dot(found.plus(1, penalty(tried, ridge)));
       boolean overshot =
           sums.withholding > 0
               ? after > -before / 4
               : after > 0 && objective(sums.loss, tried, ridge) > objective(loss, head, ridge);
       if (overshot && before < 0) {
         double share = Math.max(0.1, Math.min(0.5, before / (before - after)));
-        return Optional.of(Dense.plus(head, share, step));
+        return Optional.of(head.plus(share, step));
       }
     }
     head = tried;
@@ -106,49 +124,66 @@ final class Descent {
 
   /** Steps from the head that was just accepted with these sums. */
   Trial next(HeadSums sums, double ridge) {
-    float[] slope = Dense.plus(gradient, 1, penalty(head, ridge));
-    float[] step =
+    Coefficients slope = scratch.apply(gradient.plus(1, penalty(head, ridge)));
+    Coefficients step =
         memory.divide(
             slope, vector -> penalty(vector, ridge), vector -> guess(vector, sums, ridge));
     return new Trial(
-        Dense.plus(head, -1, step),
-        Dense.dot(slope, step) / 2 / Math.max(Float.MIN_NORMAL, objective(loss, head, ridge)));
+        head.plus(-1, step),
+        slope.dot(step) / 2 / Math.max(Float.MIN_NORMAL, objective(loss, head, ridge)));
   }
 
-  private double objective(double summedLoss, float[] at, double ridge) {
-    return summedLoss + Dense.dot(at, penalty(at, ridge)) / 2;
+  private double objective(double summedLoss, Coefficients at, double ridge) {
+    return summedLoss + at.dot(penalty(at, ridge)) / 2;
   }
 
   /** Returns the penalty's gradient. */
-  private float[] penalty(float[] at, double ridge) {
-    float[] result = Dense.plus(new float[at.length], ridge, at);
-    for (int output = 0; output < biasRidges.length; output++) {
-      result[shape.bias(output)] = biasRidges[output] * at[shape.bias(output)];
-    }
-    return result;
+  private Coefficients penalty(Coefficients at, double ridge) {
+    return at.mapRows(
+        (output, row) -> {
+          float[] result = Dense.times(ridge, row);
+          result[shape.width()] = biasRidges[output] * row[shape.width()];
+          return result;
+        });
   }
 
   /** Inverts the Hessian as if the outputs were independent. */
-  private float[] guess(float[] vector, HeadSums sums, double ridge) {
-    float[] result = vector.clone();
-    shape.centre(result);
-    for (int output = 0; output < shape.outputs(); output++) {
-      double[] weighted = sums.rows[shape.outputs() + output];
-      double least = memory.isEmpty() ? FIRST_CURVATURE * sums.records : LONE_BIAS_RIDGE;
-      double curvature = Math.max(least, weighted[shape.width()]) + biasRidges[output];
-      // The records near a class's boundary lie off centre, which couples its weights and its bias.
-      float[] offset =
-          Dense.plus(
-              new float[shape.width()],
-              shape.hasBias() ? 1 / curvature : 0,
-              space.standardizedSum(weighted));
-      float bias = result[shape.bias(output)];
-      float[] weights = Arrays.copyOfRange(result, shape.row(output), shape.bias(output));
-      weights = space.divide(Dense.plus(weights, -bias, offset), curvature, ridge);
-      System.arraycopy(weights, 0, result, shape.row(output), weights.length);
-      result[shape.bias(output)] = (float) (bias / curvature - Dense.dot(offset, weights));
+  private Coefficients guess(Coefficients vector, HeadSums sums, double ridge) {
+    IntFunction<float[]> weighted = weightedByCurvature(sums);
+    double least = memory.isEmpty() ? FIRST_CURVATURE * sums.records : LONE_BIAS_RIDGE;
+    Coefficients.RowChange divide =
+        (output, row) -> {
+          double curvature = Math.max(least, sums.curvature(output)) + biasRidges[output];
+          // The records near a class's boundary lie off centre, which couples its weights and its
+          // bias.
+          float[] offset = Dense.times(shape.hasBias() ? 1 / curvature : 0, weighted.apply(output));
+          float bias = row[shape.width()];
+          float[] weights =
+              space.divide(
+                  Dense.plus(Arrays.copyOf(row, shape.width()), -bias, offset), curvature, ridge);
+          System.arraycopy(weights, 0, row, 0, weights.length);
+          row[shape.width()] = (float) (bias / curvature - Dense.dot(offset, weights));
+          return row;
+        };
+    return scratch.apply(vector.centred().mapRows(divide)).centred();
+  }
+
+  /**
+   * Gives the sum of the vectors, each times its curvature for an output. Sites do not send that
+   * for a large head. A record of another class has nearly the same slope as curvature, so only the
+   * class's own records must be added to the gradient, and their mean stands in for them.
+   */
+  private IntFunction<float[]> weightedByCurvature(HeadSums sums) {
+    if (!shape.isLarge()) {
+      return output -> space.standardizedSum(sums.rows[shape.outputs() + output]);
     }
-    shape.centre(result);
-    return result;
+    IntFunction<float[]> slopes = gradient.rows();
+    IntFunction<float[]> means = classMeans.rows();
+    return output -> {
+      float[] slope = slopes.apply(output);
+      return Arrays.copyOf(
+          Dense.plus(slope, sums.curvature(output) - slope[shape.width()], means.apply(output)),
+          shape.width());
+    };
   }
 }

@@ -101,34 +101,35 @@ final class FeatureSpace {
   }
 
   /** Returns the head that gives the same logits on standardized vectors. */
-  float[] standardized(float[] head) {
-    float[] result = Dense.plus(new float[head.length], scale, head);
-    for (int output = 0; output < shape.outputs(); output++) {
-      result[shape.bias(output)] =
-          (float) (head[shape.bias(output)] + Dense.dot(head, shape.row(output), mean));
-    }
-    return result;
+  Coefficients standardized(Coefficients head) {
+    return head.mapRows(
+        (output, row) -> {
+          float[] result = Dense.times(scale, row);
+          result[mean.length] = (float) (row[mean.length] + Dense.dot(row, mean));
+          return result;
+        });
   }
 
   /** The reverse. */
-  float[] raw(float[] head) {
-    float[] result = Dense.plus(new float[head.length], 1 / scale, head);
-    for (int output = 0; output < shape.outputs(); output++) {
-      result[shape.bias(output)] =
-          (float) (head[shape.bias(output)] - Dense.dot(result, shape.row(output), mean));
-    }
-    return result;
+  Coefficients raw(Coefficients head) {
+    return head.mapRows(
+        (output, row) -> {
+          float[] result = Dense.times(1 / scale, row);
+          result[mean.length] = (float) (row[mean.length] - Dense.dot(result, mean));
+          return result;
+        });
   }
 
   /** Returns the gradient with respect to the standardized head. */
-  float[] gradient(HeadSums sums) {
-    float[] gradient = new float[shape.size()];
-    for (int output = 0; output < shape.outputs(); output++) {
-      double[] row = sums.rows[output];
-      System.arraycopy(standardizedSum(row), 0, gradient, shape.row(output), mean.length);
-      gradient[shape.bias(output)] = shape.hasBias() ? (float) row[mean.length] : 0;
-    }
-    return gradient;
+  Coefficients gradient(HeadSums sums) {
+    return Coefficients.ofRows(
+        shape,
+        output -> {
+          double[] sum = sums.rowOf(output);
+          float[] row = Arrays.copyOf(standardizedSum(sum), sum.length);
+          row[mean.length] = shape.hasBias() ? (float) sum[mean.length] : 0;
+          return row;
+        });
   }
 
   /** Turns one of the {@link HeadSums#rows} into the same sum of standardized vectors. */
@@ -143,7 +144,7 @@ final class FeatureSpace {
   /** Multiplies one output's weights by the inverse of {@code curvature · covariance + ridge}. */
   float[] divide(float[] weights, double curvature, double ridge) {
     double rest = curvature * restVariance + ridge;
-    float[] result = Dense.plus(new float[weights.length], 1 / rest, weights);
+    float[] result = Dense.times(1 / rest, weights);
     for (int j = 0; j < axes.length; j++) {
       Dense.add(
           result,

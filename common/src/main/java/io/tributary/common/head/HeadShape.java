@@ -7,8 +7,10 @@ package io.tributary.common.head;
  * @param hasBias false for a decoder's classifier, whose biases stay zero
  */
 public record HeadShape(Loss loss, int width, int outputs, boolean hasBias) {
-  /** With more, the solver would not fit a coordinator's default heap. */
-  public static final int MAX_COEFFICIENTS = 300_000;
+  /** A larger head does not fit a coordinator's default heap, and is solved block by block. */
+  public static final int MAX_HELD = 300_000;
+
+  private static final int BLOCK_VALUES = 1 << 15;
 
   /** What the head minimizes. */
   public enum Loss {
@@ -43,19 +45,23 @@ public record HeadShape(Loss loss, int width, int outputs, boolean hasBias) {
     return logits;
   }
 
-  /**
-   * Centres each column over the classes, which changes no softmax and can only lower the ridge.
-   */
-  void centre(float[] head) {
-    for (int i = 0; loss == Loss.SOFTMAX && i <= width; i++) {
-      double sum = 0;
-      for (int output = 0; output < outputs; output++) {
-        sum += head[row(output) + i];
-      }
-      for (int output = 0; output < outputs; output++) {
-        head[row(output) + i] -= (float) (sum / outputs);
-      }
-    }
+  /** Whether it is solved in blocks, and from shorter sums. */
+  public boolean isLarge() {
+    return size() > MAX_HELD;
+  }
+
+  /** Returns the first output of a block. */
+  int firstOf(int block) {
+    return Math.min(
+        outputs, block * (isLarge() ? Math.max(1, BLOCK_VALUES / (width + 1)) : outputs));
+  }
+
+  int blocks() {
+    return (outputs - 1) / firstOf(1) + 1;
+  }
+
+  int outputsOf(int block) {
+    return firstOf(block + 1) - firstOf(block);
   }
 
   /** Turns logits into predictions in place, and returns their loss. */

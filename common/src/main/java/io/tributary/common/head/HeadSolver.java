@@ -2,9 +2,9 @@ package io.tributary.common.head;
 
 import java.io.IOException;
 import java.util.Arrays;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
 /**
@@ -58,28 +58,34 @@ public final class HeadSolver {
   private final HeadShape shape;
   private final FeatureSpace space;
   private final Descent descent;
+  private final UnaryOperator<Coefficients> scratch;
   private final RidgeSearch search = new RidgeSearch();
   private Phase phase = Phase.CENSUS;
   private int exchanges;
   private long records;
   private long validationRecords;
   private final float[] counts; // of each class in the census
-  private float[] best; // standardized
+  private Coefficients best; // standardized
 
   // Of the head from before this solve. Its counts are zeros unless it was solved.
-  private float[] earlier;
+  private Coefficients earlier;
   private float[] earlierCounts;
   private double earlierLoss;
   private boolean beatsEarlier; // the last head that was accepted
 
   public HeadSolver(HeadShape shape) {
+    this(shape, SolverScratch.IN_MEMORY);
+  }
+
+  public HeadSolver(HeadShape shape, UnaryOperator<Coefficients> scratch) {
+    this.scratch = scratch;
     this.shape = shape;
     this.space = new FeatureSpace(shape);
-    this.descent = new Descent(shape, space);
+    this.descent = new Descent(shape, space, scratch);
     this.counts = new float[shape.outputs()];
     this.earlierCounts = new float[shape.outputs()];
-    this.best = new float[shape.size()];
-    this.earlier = new float[shape.size()];
+    this.best = Coefficients.zeros(shape);
+    this.earlier = best;
   }
 
   /** Writes or reads all that it knows. */
@@ -90,9 +96,10 @@ public final class HeadSolver {
     validationRecords = fields.whole(validationRecords);
     earlierLoss = fields.real(earlierLoss);
     beatsEarlier = fields.count(beatsEarlier ? 1 : 0) > 0;
-    for (float[] values : List.of(counts, earlierCounts, best, earlier)) {
-      fields.floats(values);
-    }
+    fields.floats(counts);
+    fields.floats(earlierCounts);
+    best = fields.vector(best);
+    earlier = fields.vector(earlier);
     search.store(fields);
     space.store(fields);
     descent.store(fields);
@@ -126,7 +133,7 @@ public final class HeadSolver {
     solveAgain();
     float[] head = start;
     while (!phase.isOver()) {
-      head = next(head, sums.apply(head, phase == Phase.CENSUS));
+      head = next(Coefficients.of(shape, head), sums.apply(head, phase == Phase.CENSUS)).toArray();
     }
     return head;
   }
@@ -143,13 +150,13 @@ public final class HeadSolver {
   }
 
   /** Takes the total for the offered head, and returns the head to offer next, or to keep. */
-  public float[] next(float[] offered, HeadSums sums) {
+  public Coefficients next(Coefficients offered, HeadSums sums) {
     if (phase != Phase.CENSUS
         && (sums.records != records || sums.validationRecords != validationRecords)) {
       return interrupted(offered, true); // a site's data has changed
     }
     exchanges++;
-    float[] next = phase == Phase.CENSUS ? begin(offered, sums) : step(offered, sums);
+    Coefficients next = phase == Phase.CENSUS ? begin(offered, sums) : step(offered, sums);
     return phase.isOver() || exchanges < MAX_EXCHANGES ? next : cutShort();
   }
 
@@ -159,7 +166,7 @@ public final class HeadSolver {
    *
    * @param mayRestart whether the solve may begin anew with the sites that are left
    */
-  public float[] interrupted(float[] offered, boolean mayRestart) {
+  public Coefficients interrupted(Coefficients offered, boolean mayRestart) {
     exchanges++;
     if (phase == Phase.CENSUS) {
       phase = Phase.CUT_SHORT;
@@ -189,7 +196,7 @@ public final class HeadSolver {
     return found;
   }
 
-  private float[] begin(float[] offered, HeadSums census) {
+  private Coefficients begin(Coefficients offered, HeadSums census) {
     System.arraycopy(countsOf(census), 0, counts, 0, counts.length);
     if (IntStream.range(0, counts.length).anyMatch(i -> counts[i] < earlierCounts[i] / 2)) {
       phase = Phase.LACKS_CLASSES;
@@ -202,31 +209,37 @@ public final class HeadSolver {
     beatsEarlier = false;
     space.measure(census);
     search.begin();
-    best = hasSolution() ? space.standardized(offered) : constantHead(census);
-    shape.centre(best);
+    best =
+        scratch.apply(
+            (hasSolution() ? space.standardized(offered) : constantHead(census)).centred());
     descent.begin(census, best);
     phase = validationRecords > 0 ? Phase.SEARCHING : Phase.REFINING;
     return space.raw(best);
   }
 
   /** Returns the head that answers the classes' shares, or the mean. */
-  private float[] constantHead(HeadSums census) {
-    float[] head = new float[shape.size()];
-    for (int output = 0; shape.hasBias() && output < shape.outputs(); output++) {
-      double sum = census.byOutput[output];
-      head[shape.bias(output)] =
-          (float)
-              switch (shape.loss()) {
-                case SOFTMAX -> StrictMath.log(sum + 0.5);
-                case LOGISTIC -> StrictMath.log((sum + 0.5) / (records - sum + 0.5));
-                case SQUARED -> sum / records;
-              };
+  private Coefficients constantHead(HeadSums census) {
+    Coefficients zeros = Coefficients.zeros(shape);
+    if (!shape.hasBias()) {
+      return zeros;
     }
-    return head;
+    return zeros.mapRows(
+        (output, row) -> {
+          double sum = census.byOutput[output];
+          row[shape.width()] =
+              (float)
+                  switch (shape.loss()) {
+                    case SOFTMAX -> StrictMath.log(sum + 0.5);
+                    case LOGISTIC -> StrictMath.log((sum + 0.5) / (records - sum + 0.5));
+                    case SQUARED -> sum / records;
+                  };
+          return row;
+        });
   }
 
-  private float[] step(float[] offered, HeadSums sums) {
-    Optional<float[]> shorter = descent.acceptOrShorten(space.standardized(offered), sums, ridge());
+  private Coefficients step(Coefficients offered, HeadSums sums) {
+    Optional<Coefficients> shorter =
+        descent.acceptOrShorten(scratch.apply(space.standardized(offered)), sums, ridge());
     if (shorter.isPresent()) {
       return space.raw(shorter.get());
     }
@@ -249,7 +262,7 @@ public final class HeadSolver {
   }
 
   /** Judges the ridge by the head that was just accepted, and returns the next head to try. */
-  private float[] nextRidge(HeadSums sums) {
+  private Coefficients nextRidge(HeadSums sums) {
     // Half a squared error is a log-likelihood in units of the errors' variance.
     double unit =
         shape.loss() == HeadShape.Loss.SQUARED ? 2 * sums.validationLoss / validationRecords : 1;
@@ -259,20 +272,20 @@ public final class HeadSolver {
       phase = Phase.REFINING;
     }
     if (isBest) {
-      best = descent.head().clone();
+      best = descent.head();
       return descent.next(sums, ridge()).head();
     }
     descent.jumpTo(best);
     return best;
   }
 
-  private float[] solved() {
+  private Coefficients solved() {
     phase = Phase.SOLVED;
     earlierCounts = counts.clone();
     return space.raw(descent.head());
   }
 
-  private float[] cutShort() {
+  private Coefficients cutShort() {
     phase = Phase.CUT_SHORT;
     return beatsEarlier ? space.raw(descent.head()) : earlier;
   }

@@ -5,6 +5,11 @@ import io.tributary.common.analysis.SumWriter;
 import io.tributary.common.analysis.SumsRefusedException;
 import io.tributary.common.random.CounterRandom;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.IntFunction;
+import java.util.function.IntToLongFunction;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -17,6 +22,11 @@ public final class HeadSums {
 
   /** Binary places of a sum in one word, which then holds up to four billion. */
   private static final int PLACES = 20;
+
+  /** The rows of a large head are most of the traffic, so their words are shorter. */
+  private static final int SHORT_PLACES = 18;
+
+  static final int SHORT_BITS = 45;
 
   /** The curvature only guides the steps, and of many classes most have less for a record. */
   private static final double NEGLIGIBLE = 1e-4;
@@ -41,7 +51,7 @@ public final class HeadSums {
   /** In the census, the sum of the vectors' squared lengths. */
   double squares;
 
-  /** In the census, the sum of each output's targets. */
+  /** In the census, the sum of each output's targets. Later a large head has its curvature here. */
   final double[] byOutput;
 
   /**
@@ -51,6 +61,9 @@ public final class HeadSums {
    */
   final double[][] rows;
 
+  /** A large head has its slopes here and not in {@link #rows}, and in the census its targets. */
+  private IntFunction<double[]> largeRows;
+
   /** Begins at zero. */
   public HeadSums(HeadShape shape, boolean census) {
     this.shape = shape;
@@ -58,6 +71,16 @@ public final class HeadSums {
     this.directions = census ? directions(shape) : new float[0][];
     this.byOutput = new double[shape.outputs()];
     this.rows = new double[rowCount(shape, census)][shape.width() + 1];
+    Map<Integer, double[]> added = new HashMap<>();
+    this.largeRows = output -> added.computeIfAbsent(output, any -> new double[shape.width() + 1]);
+  }
+
+  double[] rowOf(int output) {
+    return shape.isLarge() ? largeRows.apply(output) : rows[output];
+  }
+
+  double curvature(int output) {
+    return shape.isLarge() ? byOutput[output] : rows[shape.outputs() + output][shape.width()];
   }
 
   static int directionCount(HeadShape shape) {
@@ -65,7 +88,7 @@ public final class HeadSums {
   }
 
   private static int rowCount(HeadShape shape, boolean census) {
-    return census ? directionCount(shape) + 1 : 2 * shape.outputs();
+    return census ? directionCount(shape) + 1 : shape.isLarge() ? 0 : 2 * shape.outputs();
   }
 
   /** They are the same at all sites, and each has a length of about 1. */
@@ -90,7 +113,12 @@ public final class HeadSums {
         Dense.add(
             rows[row], row < directions.length ? Dense.dot(directions[row], vector) : 1, extended);
       }
-      Arrays.setAll(byOutput, output -> byOutput[output] + weight * targets[output]);
+      for (int output = 0; output < targets.length; output++) {
+        byOutput[output] += weight * targets[output];
+        if (targets[output] != 0 && shape.isLarge()) {
+          Dense.add(rowOf(output), weight * targets[output], extended);
+        }
+      }
       return;
     }
     double[] answers = logits(head, extended);
@@ -98,10 +126,12 @@ public final class HeadSums {
     for (int output = 0; output < answers.length; output++) {
       double answer = answers[output];
       double curvature = shape.loss() == HeadShape.Loss.SQUARED ? 1 : answer * (1 - answer);
-      if (curvature > NEGLIGIBLE) {
+      if (shape.isLarge()) {
+        byOutput[output] += weight * curvature;
+      } else if (curvature > NEGLIGIBLE) {
         Dense.add(rows[answers.length + output], weight * curvature, extended);
       }
-      Dense.add(rows[output], weight * (answer - targets[output]), extended);
+      Dense.add(rowOf(output), weight * (answer - targets[output]), extended);
     }
   }
 
@@ -109,6 +139,30 @@ public final class HeadSums {
   public void addValidation(float[] head, float[] vector, float[] targets, double weight) {
     validationRecords++;
     validationLoss += weight * shape.predict(logits(head, Dense.extended(vector)), targets);
+  }
+
+  /** Counts records whose rows the caller computes, with their weighted loss. */
+  public void addLoss(boolean training, int count, double sum) {
+    if (training) {
+      records += count;
+      loss += sum;
+    } else {
+      validationRecords += count;
+      validationLoss += sum;
+    }
+  }
+
+  /**
+   * Adds an output's two rows for such records. Of the second, a large head needs only the last
+   * value.
+   */
+  public void addRows(int output, float[] bySlope, float[] byCurvature) {
+    Dense.add(rowOf(output), bySlope);
+    if (shape.isLarge()) {
+      byOutput[output] += byCurvature[byCurvature.length - 1];
+    } else {
+      Dense.add(rows[shape.outputs() + output], byCurvature);
+    }
   }
 
   /** All records have one head. Widening it for each would take most of an exchange's time. */
@@ -123,9 +177,15 @@ public final class HeadSums {
 
   /** Multiplies the gradient, as a simulated attacker does. */
   public void scaleGradient(double factor) {
-    for (int output = 0; !census && output < shape.outputs(); output++) {
-      Dense.add(rows[output], factor - 1, rows[output]);
+    if (census) {
+      return;
     }
+    double[][] slopes =
+        IntStream.range(0, shape.outputs()).mapToObj(this::rowOf).toArray(double[][]::new);
+    for (double[] row : slopes) {
+      Dense.add(row, factor - 1, row);
+    }
+    largeRows = output -> slopes[output];
   }
 
   /** Leaves the training loss out. The solver then judges its steps by the gradients alone. */
@@ -145,7 +205,12 @@ public final class HeadSums {
     return COUNTS
         + REALS * SumWriter.REAL_WORDS
         + shape.outputs()
-        + rowCount(shape, census) * (shape.width() + 1);
+        + rowCount(shape, census) * (shape.width() + 1)
+        + shortWords(shape);
+  }
+
+  static int shortWords(HeadShape shape) {
+    return shape.isLarge() ? shape.size() : 0;
   }
 
   /**
@@ -163,13 +228,35 @@ public final class HeadSums {
             sum ->
                 out.whole(
                     Double.isNaN(sum) ? Long.MAX_VALUE : Math.round(Math.scalb(sum, PLACES))));
+    for (int output = 0; shape.isLarge() && output < shape.outputs(); output++) {
+      for (double sum : rowOf(output)) {
+        double scaled = sum * (1 << SHORT_PLACES);
+        out.whole(
+            Math.abs(scaled) < (double) (1L << SHORT_BITS) ? Math.round(scaled) : Long.MAX_VALUE);
+      }
+    }
     return out.words();
   }
 
   /** Reads one site's {@link #words()}, or their total. */
   public static HeadSums read(HeadShape shape, boolean census, long[] words) {
-    SumReader in = new SumReader(words);
+    return read(shape, census, index -> words[index]);
+  }
+
+  /** The same from words that are fetched when they are needed. */
+  static HeadSums read(HeadShape shape, boolean census, IntToLongFunction words) {
+    int first = wordCount(shape, census) - shortWords(shape);
+    SumReader in = new SumReader(IntStream.range(0, first).mapToLong(words).toArray());
     HeadSums sums = new HeadSums(shape, census);
+    sums.largeRows =
+        output -> {
+          double[] row = new double[shape.width() + 1];
+          int at = first + shape.row(output);
+          for (int i = 0; i < row.length; i++) {
+            row[i] = (double) words.applyAsLong(at + i) / (1 << SHORT_PLACES);
+          }
+          return row;
+        };
     sums.records = in.whole();
     sums.validationRecords = in.whole();
     sums.withholding = in.whole();

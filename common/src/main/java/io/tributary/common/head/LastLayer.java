@@ -8,10 +8,12 @@ import io.tributary.common.store.FloatFile;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -80,21 +82,60 @@ public final class LastLayer {
 
   /** Returns the coefficients in a model's parameters. */
   public float[] read(float[] parameters) {
-    return read(parameters, 0);
-  }
-
-  /** Returns the coefficients in a file of parameters. */
-  public float[] read(FloatFile model) throws IOException {
-    return read(stretch(model), first());
-  }
-
-  private float[] read(float[] values, int first) {
     float[] head = new float[shape.size()];
-    for (int i = 0; i < head.length; i++) {
-      int place = place(i);
-      head[i] = place < 0 ? 0 : values[place - first];
+    for (int block = 0; block < shape.blocks(); block++) {
+      int start = shape.row(shape.firstOf(block));
+      for (Run run : runs(block)) {
+        for (int i = 0; i < run.count(); i++) {
+          head[start + run.first() + i * run.step()] = parameters[run.place() + i];
+        }
+      }
     }
     return head;
+  }
+
+  /** Returns the coefficients in a file of parameters, which must stay open. */
+  public Coefficients read(FloatFile model) {
+    return new Coefficients(
+        shape,
+        block -> {
+          float[] values = new float[shape.row(shape.outputsOf(block))];
+          for (Run run : runs(block)) {
+            float[] stored = run.read(model);
+            for (int i = 0; i < stored.length; i++) {
+              values[run.first() + i * run.step()] = stored[i];
+            }
+          }
+          return values;
+        });
+  }
+
+  /** Neighbours among the parameters, which lie a step apart in a block of coefficients. */
+  private record Run(int place, int count, int first, int step) {
+    float[] read(FloatFile model) {
+      float[] values = new float[count];
+      try {
+        model.read(place, values, 0, count);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+      return values;
+    }
+  }
+
+  private List<Run> runs(int block) {
+    int start = shape.row(shape.firstOf(block));
+    int outputs = shape.outputsOf(block);
+    List<Run> runs = new ArrayList<>();
+    for (int output = 0; architecture.isPresent() && output < outputs; output++) {
+      runs.add(new Run(place(start + shape.row(output)), shape.width(), shape.row(output), 1));
+    }
+    for (int input = 0; input <= shape.width(); input++) {
+      if (input == shape.width() ? bias != null : architecture.isEmpty()) {
+        runs.add(new Run(place(start + input), outputs, input, shape.row(1)));
+      }
+    }
+    return runs;
   }
 
   /** Returns a copy of the parameters with other coefficients. */
@@ -119,29 +160,25 @@ public final class LastLayer {
     }
   }
 
-  /** Copies a file of parameters with changed coefficients, and returns the copy's checksum. */
-  public long rewrite(Path from, Path to, UnaryOperator<float[]> change) throws IOException {
-    try (FloatFile before = FloatFile.open(from);
-        FloatFile after = FloatFile.create(to)) {
-      float[] head = change.apply(read(before));
-      long values = before.sizeBytes() / Float.BYTES;
-      float[] piece = new float[FloatFile.PIECE_VALUES];
-      long checksum = 0;
-      for (long at = 0; at < values; at += piece.length) {
-        int count = (int) Math.min(piece.length, values - at);
-        before.read(at, piece, 0, count);
-        write(head, piece, (int) at);
-        after.write(at, piece, 0, count);
-        checksum += FloatFile.checksum(at, piece, 0, count);
+  /** Copies a file of parameters with other coefficients, and returns the copy's checksum. */
+  public long rewrite(FloatFile before, Path to, Coefficients head) throws IOException {
+    try (FloatFile after = FloatFile.create(to)) {
+      long checksum = before.copyTo(after, before.sizeBytes() / Float.BYTES);
+      for (int block = 0; block < shape.blocks(); block++) {
+        float[] values = head.block(block);
+        StoredFields.requireFinite(values);
+        for (Run run : runs(block)) {
+          float[] stored = run.read(before);
+          checksum -= FloatFile.checksum(run.place(), stored, 0, stored.length);
+          for (int i = 0; i < stored.length; i++) {
+            stored[i] = values[run.first() + i * run.step()];
+          }
+          after.write(run.place(), stored, 0, stored.length);
+          checksum += FloatFile.checksum(run.place(), stored, 0, stored.length);
+        }
       }
       return checksum;
     }
-  }
-
-  private float[] stretch(FloatFile model) throws IOException {
-    float[] values = new float[end() - first()];
-    model.read(first(), values, 0, values.length);
-    return values;
   }
 
   /** Returns the index of the layer's first parameter. */

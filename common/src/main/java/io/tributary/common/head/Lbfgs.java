@@ -1,6 +1,7 @@
 package io.tributary.common.head;
 
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.function.UnaryOperator;
 
 /**
@@ -11,23 +12,29 @@ import java.util.function.UnaryOperator;
 final class Lbfgs {
   private static final int MAX_PAIRS = 8;
 
-  /** A large head keeps fewer pairs. */
-  private static final int MAX_VALUES = 3 * HeadShape.MAX_COEFFICIENTS;
+  private static final int MIN_PAIRS = 3;
 
-  private final float[][] steps; // the newest first
-  private final float[][] changes;
+  /** How many values the steps of a large head may have on disk. Each exchange stores them. */
+  private static final int MAX_STORED = 16_000_000;
+
+  private final Coefficients[] steps; // the newest first
+  private final Coefficients[] changes;
+  private final UnaryOperator<Coefficients> scratch;
   private int pairs;
 
-  Lbfgs(int size) {
-    this.steps = new float[Math.min(MAX_PAIRS, MAX_VALUES / size)][size];
-    this.changes = new float[steps.length][size];
+  Lbfgs(HeadShape shape, UnaryOperator<Coefficients> scratch) {
+    int room = shape.isLarge() ? MAX_STORED : MIN_PAIRS * HeadShape.MAX_HELD;
+    this.steps = new Coefficients[Math.max(MIN_PAIRS, Math.min(MAX_PAIRS, room / shape.size()))];
+    Arrays.fill(steps, Coefficients.zeros(shape));
+    this.changes = steps.clone();
+    this.scratch = scratch;
   }
 
   void store(StoredFields fields) throws IOException {
     pairs = fields.count(pairs);
     for (int i = 0; i < steps.length; i++) {
-      fields.floats(steps[i]);
-      fields.floats(changes[i]);
+      steps[i] = fields.vector(steps[i]);
+      changes[i] = fields.vector(changes[i]);
     }
   }
 
@@ -40,8 +47,8 @@ final class Lbfgs {
   }
 
   /** Remembers a step and the change of the gradient over it, unless rounding has spoilt them. */
-  void add(float[] step, float[] change) {
-    if (Dense.dot(step, change) > 0) {
+  void add(Coefficients step, Coefficients change) {
+    if (step.dot(change) > 0) {
       System.arraycopy(steps, 0, steps, 1, steps.length - 1);
       System.arraycopy(changes, 0, changes, 1, changes.length - 1);
       steps[0] = step;
@@ -56,25 +63,28 @@ final class Lbfgs {
    * @param penalty multiplies a vector by the penalty's Hessian
    * @param guess multiplies a vector by a first guess of the inverse Hessian
    */
-  float[] divide(float[] gradient, UnaryOperator<float[]> penalty, UnaryOperator<float[]> guess) {
-    float[] rest = gradient.clone();
+  Coefficients divide(
+      Coefficients gradient,
+      UnaryOperator<Coefficients> penalty,
+      UnaryOperator<Coefficients> guess) {
+    Coefficients rest = gradient;
     double[] shares = new double[pairs];
+    double[] curvatures = new double[pairs];
     double scale = 1;
+    Coefficients[] penalized = new Coefficients[pairs];
     for (int i = 0; i < pairs; i++) {
-      float[] change = Dense.plus(changes[i], 1, penalty.apply(steps[i]));
-      double curvature = Dense.dot(steps[i], change);
-      shares[i] = Dense.dot(steps[i], rest) / curvature;
-      Dense.add(rest, -shares[i], change);
+      penalized[i] = scratch.apply(changes[i].plus(1, penalty.apply(steps[i])));
+      curvatures[i] = steps[i].dot(penalized[i]);
+      shares[i] = steps[i].dot(rest) / curvatures[i];
+      rest = rest.plus(-shares[i], penalized[i]);
       if (i == 0) {
-        scale = curvature / Dense.dot(change, guess.apply(change));
+        scale = curvatures[i] / penalized[i].dot(guess.apply(penalized[i]));
       }
     }
-    float[] result = Dense.plus(new float[rest.length], scale, guess.apply(rest));
+    Coefficients result = guess.apply(rest).times(scale);
     for (int i = pairs - 1; i >= 0; i--) {
-      float[] change = Dense.plus(changes[i], 1, penalty.apply(steps[i]));
-      Dense.add(
-          result, shares[i] - Dense.dot(change, result) / Dense.dot(steps[i], change), steps[i]);
+      result = result.plus(shares[i] - penalized[i].dot(result) / curvatures[i], steps[i]);
     }
-    return result;
+    return scratch.apply(result);
   }
 }

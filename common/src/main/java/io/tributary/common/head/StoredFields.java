@@ -1,5 +1,7 @@
 package io.tributary.common.head;
 
+import io.tributary.common.algorithm.AggregationRefusedException;
+import io.tributary.common.store.FloatFile;
 import java.io.IOException;
 
 /**
@@ -13,6 +15,14 @@ public interface StoredFields {
 
   /** Writes the values, or overwrites them with the stored ones. */
   void floats(float[] values) throws IOException;
+
+  /** Writes the vector and returns it. A reader overrides this, and returns the stored one. */
+  default Coefficients vector(Coefficients values) throws IOException {
+    for (int block = 0; block < values.shape.blocks(); block++) {
+      floats(values.block(block));
+    }
+    return values;
+  }
 
   /** Writes the number and returns it, or returns the stored one. */
   default long whole(long value) throws IOException {
@@ -38,5 +48,12 @@ public interface StoredFields {
   @SuppressWarnings("EnumOrdinal")
   default <E extends Enum<E>> E choice(E value) throws IOException {
     return value.getDeclaringClass().getEnumConstants()[count(value.ordinal())];
+  }
+
+  static void requireFinite(float[] values) {
+    if (FloatFile.firstNotFinite(values, 0, values.length) >= 0) {
+      throw new AggregationRefusedException(
+          "the sites' sums give no head, so a site has sent wrong numbers: state aggregation.max-share to train the head within bounds");
+    }
   }
 }

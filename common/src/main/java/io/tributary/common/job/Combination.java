@@ -143,7 +143,15 @@ record Combination(
   }
 
   boolean allowsSolvedHead(DataRules data) {
-    return new HeadObstacles(model, data, round, update, aggregation, server, algorithm)
+    return new HeadObstacles(
+            model,
+            data,
+            round,
+            update,
+            aggregation,
+            server,
+            algorithm,
+            privacy != null && privacy.protect() == PrivacyRules.Protect.RECORD)
         .first()
         .isEmpty();
   }

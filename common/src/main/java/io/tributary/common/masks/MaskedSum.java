@@ -142,7 +142,7 @@ public final class MaskedSum implements ModelAggregator.Aggregate {
   }
 
   /** Σm of one value. */
-  long sum(long index) throws IOException {
+  public long sum(long index) throws IOException {
     long at = index - index % TILE_VALUES;
     if (at != tileAt) {
       int length = (int) Math.min(TILE_VALUES, values - at);

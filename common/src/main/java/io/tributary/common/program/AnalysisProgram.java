@@ -66,7 +66,9 @@ public record AnalysisProgram(JobSpec job) implements RoundProgram {
           "the sums are of %s, not of the analysis's %s sites".formatted(sites, maxSites()));
     }
     float[] weights =
-        before.after(new SumFormat(maxSites()).join(uploads.total().orElseThrow())).weights();
+        before
+            .after(new SumFormat(maxSites()).join(uploads.total().orElseThrow().sums()))
+            .weights();
     ModelDirectory.write(model, weights);
     return new Written(FloatFile.checksum(0, weights, 0, weights.length), 0);
   }

@@ -6,8 +6,9 @@ import io.tributary.common.exchange.HeadState;
 import io.tributary.common.exchange.NoisySchedule;
 import io.tributary.common.exchange.SolverState;
 import io.tributary.common.exchange.Stage;
+import io.tributary.common.head.Coefficients;
+import io.tributary.common.head.HeadShape;
 import io.tributary.common.head.HeadSolver;
-import io.tributary.common.head.LastLayer;
 import io.tributary.common.head.NoisyHeadSolver;
 import io.tributary.common.head.NoisyHeadSums;
 import io.tributary.common.job.JobSpec;
@@ -46,7 +47,7 @@ public record NoisyHeadProgram(JobSpec job) implements RoundProgram {
 
   @Override
   public long stateValues() {
-    return stateOf(newSolver()).length();
+    return job.serverStateValues() + stateOf(newSolver()).length();
   }
 
   public SumFormat format() {
@@ -77,7 +78,8 @@ public record NoisyHeadProgram(JobSpec job) implements RoundProgram {
     NoisySchedule schedule = NoisySchedule.of(job);
     Stage next = schedule.stage(sequence + 1, job.rounds());
     if (next.isExchange()) {
-      NoisyHeadSolver solver = solverAt(checkpoint);
+      NoisyHeadSolver solver = newSolver();
+      new SolverCheckpoint(job, checkpoint, stateOf(solver)).load();
       next = next.asking(solver.query(), solver.standardization().values());
     }
     boolean endsSolve = schedule.unitsOf(sequence) > 0 && next.exchange() <= 1;
@@ -94,25 +96,22 @@ public record NoisyHeadProgram(JobSpec job) implements RoundProgram {
   @Override
   public Written advance(RoundStep step, Checkpoint from, Uploads uploads, Path model, Path state)
       throws IOException {
-    NoisyHeadSolver solver = solverAt(from);
-    if (!step.isExchange()) {
-      Written trained = uploads.aggregate(job.serverStep(step.round(), Optional.empty(), state));
-      return new Written(trained.model(), stateOf(solver).write(state));
-    }
-    LastLayer layer = Exchanges.layer(job);
-    NoisyHeadSums total =
-        NoisyHeadSums.read(
-            layer.shape(), step.stage().isCensus(), format().join(uploads.total().orElseThrow()));
-    long checksum =
-        layer.rewrite(
-            from.model(),
+    NoisyHeadSolver solver = newSolver();
+    HeadShape shape = Exchanges.layer(job).shape();
+    long[] words =
+        step.isExchange() ? format().join(uploads.total().orElseThrow().sums()) : new long[0];
+    return new SolverCheckpoint(job, from, stateOf(solver))
+        .advance(
+            step,
+            uploads,
             model,
-            offered -> {
-              float[] head = solver.next(offered, total);
-              SolverState.requireFinite(head);
-              return head;
-            });
-    return new Written(checksum, stateOf(solver).write(state));
+            state,
+            head ->
+                Coefficients.of(
+                    shape,
+                    solver.next(
+                        head.toArray(),
+                        NoisyHeadSums.read(shape, step.stage().isCensus(), words))));
   }
 
   private NoisyHeadSolver newSolver() {
@@ -121,12 +120,6 @@ public record NoisyHeadProgram(JobSpec job) implements RoundProgram {
         job.objective() == Objective.TOKEN_CLASSIFICATION,
         job.model().initialWeights() != null,
         NoisySchedule.of(job).exchanges());
-  }
-
-  private NoisyHeadSolver solverAt(Checkpoint checkpoint) throws IOException {
-    NoisyHeadSolver solver = newSolver();
-    stateOf(solver).load(checkpoint.state());
-    return solver;
   }
 
   private static SolverState stateOf(NoisyHeadSolver solver) {

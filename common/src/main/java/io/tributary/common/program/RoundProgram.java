@@ -5,6 +5,7 @@ import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.HeadState;
 import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.masks.MaskedSum;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -56,7 +57,7 @@ public sealed interface RoundProgram
     List<String> sites();
 
     /** Returns the total of exact sums. It is empty if the step lacks a site that it requires. */
-    Optional<long[]> total() throws IOException;
+    Optional<MaskedSum> total();
 
     /** Aggregates updates, and writes the model that the server's step makes of them. */
     Written aggregate(ServerStep server) throws IOException;

@@ -7,10 +7,13 @@ import io.tributary.common.exchange.HeadState;
 import io.tributary.common.exchange.Stage;
 import io.tributary.common.head.HeadSolver;
 import io.tributary.common.head.HeadSums;
-import io.tributary.common.head.LastLayer;
+import io.tributary.common.head.HeadUpload;
+import io.tributary.common.head.SolverScratch;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.masks.MaskedSum;
 import io.tributary.common.masks.SummedValues;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -48,20 +51,20 @@ public record SolvingProgram(JobSpec job) implements RoundProgram {
 
   @Override
   public long stateValues() {
-    return HeadState.values(job);
+    return job.serverStateValues() + new HeadState(job, SolverScratch.IN_MEMORY).length();
   }
 
-  public SumFormat format() {
-    return new SumFormat(maxSites());
+  public HeadUpload upload(boolean census) {
+    return new HeadUpload(Exchanges.layer(job).shape(), census, maxSites());
   }
 
   private SummedValues values(boolean census) {
-    int words = HeadSums.wordCount(Exchanges.layer(job).shape(), census);
+    SumFormat format = new SumFormat(maxSites());
+    int count = upload(census).count();
     // Release f0be87fc tells sums from updates by their length, so a word of zeros keeps them
     // apart.
-    boolean likeUpdate =
-        (long) format().values(words) * MaskFormat.VALUE_BYTES == job.updateBytes();
-    return new SummedValues(format().masks(), format().values(likeUpdate ? words + 1 : words));
+    boolean likeUpdate = (long) count * MaskFormat.VALUE_BYTES == job.updateBytes();
+    return new SummedValues(format.masks(), count + format.values(likeUpdate ? 1 : 0));
   }
 
   @Override
@@ -89,7 +92,8 @@ public record SolvingProgram(JobSpec job) implements RoundProgram {
 
   @Override
   public Position after(int sequence, Checkpoint checkpoint) throws IOException {
-    HeadState solver = HeadState.read(job, checkpoint.state());
+    HeadState solver = new HeadState(job, SolverScratch.IN_MEMORY);
+    new SolverCheckpoint(job, checkpoint, solver).load();
     return new Position(
         step(sequence + 1, solver.after(sequence)), solver.endedBy(sequence), Optional.empty());
   }
@@ -97,19 +101,29 @@ public record SolvingProgram(JobSpec job) implements RoundProgram {
   @Override
   public Written advance(RoundStep step, Checkpoint from, Uploads uploads, Path model, Path state)
       throws IOException {
-    HeadState solver = HeadState.read(job, from.state());
-    if (!step.isExchange()) {
-      Written trained = uploads.aggregate(job.serverStep(step.round(), Optional.empty(), state));
-      return new Written(trained.model(), solver.write(state));
+    try (SolverScratch scratch = new SolverScratch(state.resolveSibling("solver.scratch"))) {
+      HeadState solver = new HeadState(job, scratch);
+      return new SolverCheckpoint(job, from, solver)
+          .advance(
+              step,
+              uploads,
+              model,
+              state,
+              head ->
+                  solver.advance(
+                      step.sequence(), head, uploads.total().map(sum -> total(step, sum))));
     }
-    LastLayer layer = Exchanges.layer(job);
-    Optional<HeadSums> total =
-        uploads
-            .total()
-            .map(
-                sums -> HeadSums.read(layer.shape(), step.stage().isCensus(), format().join(sums)));
-    long checksum =
-        layer.rewrite(from.model(), model, head -> solver.advance(step.sequence(), head, total));
-    return new Written(checksum, solver.write(state));
+  }
+
+  private HeadSums total(RoundStep step, MaskedSum opened) {
+    return upload(step.stage().isCensus())
+        .total(
+            index -> {
+              try {
+                return opened.sum(index);
+              } catch (IOException e) {
+                throw new UncheckedIOException(e);
+              }
+            });
   }
 }

@@ -130,6 +130,19 @@ public final class FloatFile implements Closeable {
     return sum;
   }
 
+  /** Copies so many of the first values, and returns their {@link #checksum}. */
+  public long copyTo(FloatFile other, long values) throws IOException {
+    float[] piece = new float[PIECE_VALUES];
+    long checksum = 0;
+    for (long at = 0; at < values; at += piece.length) {
+      int count = (int) Math.min(piece.length, values - at);
+      read(at, piece, 0, count);
+      other.write(at, piece, 0, count);
+      checksum += checksum(at, piece, 0, count);
+    }
+    return checksum;
+  }
+
   /** Writes an array to a stream as it would lie in a file. */
   public static void write(float[] values, OutputStream out) throws IOException {
     ByteBuffer piece = ByteBuffer.allocate(PIECE_VALUES * Float.BYTES);

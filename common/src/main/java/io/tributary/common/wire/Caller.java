@@ -61,6 +61,9 @@ public record Caller(
   /** The same for a job with {@code local.head: solved}. */
   public static final String SOLVED_HEADS = "solved-heads/1";
 
+  /** The same for a large solved head, or one beside error feedback or a server optimizer. */
+  public static final String SOLVED_HEADS_2 = "solved-heads/2";
+
   /** The same for {@code local.head: noisy}. */
   public static final String NOISY_HEADS = "noisy-heads/1";
 
@@ -126,6 +129,7 @@ public record Caller(
           QUANTIZED_BASES,
           HEADS,
           SOLVED_HEADS,
+          SOLVED_HEADS_2,
           NOISY_HEADS,
           VISION,
           VISION_2,

@@ -50,10 +50,10 @@ abstract class StepUploads implements RoundProgram.Uploads {
   }
 
   @Override
-  public Optional<long[]> total() throws IOException {
+  public Optional<MaskedSum> total() {
     return RoundPlans.lacksASite(ledger, job, step, inputs.size())
         ? Optional.empty()
-        : Optional.of(opened().sums());
+        : Optional.of(opened());
   }
 
   /** Aggregates the updates by the job's own rule. */

@@ -10,6 +10,7 @@ import io.tributary.common.model.VisionRules;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.common.store.FloatFile;
 import io.tributary.common.store.Sha256;
+import io.tributary.training.backend.cpu.HeadMatmuls;
 import io.tributary.training.engine.BatchImage;
 import io.tributary.training.engine.ClassWeights;
 import io.tributary.training.engine.HeadEncoder;
@@ -22,6 +23,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.LongConsumer;
 import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
@@ -46,6 +48,7 @@ public final class HeadVectors implements AutoCloseable {
   private final float[] head;
   private final VectorCache cache;
   private final boolean apart;
+  private final Optional<HeadMatmuls> matmuls;
   private Supplier<List<TokenBatch>> upcoming = List::of;
 
   /** Serves one task. The engine stays open when this is closed. */
@@ -65,6 +68,10 @@ public final class HeadVectors implements AutoCloseable {
     this.parameters = parameters;
     this.shape = last.shape();
     this.head = last.read(parameters);
+    this.matmuls =
+        !apart && HeadMatmuls.serve(shape)
+            ? Optional.of(new HeadMatmuls(shape, head))
+            : Optional.empty();
     long below =
         FloatFile.checksum(0, parameters, 0, last.first())
             + FloatFile.checksum(
@@ -87,13 +94,23 @@ public final class HeadVectors implements AutoCloseable {
             (all.count() + stride - 1) / stride,
             (index, batch, sequence) -> all.fill(index * stride, batch, sequence)),
         weights,
-        (same, vector, targets, weight) -> sums.addTraining(same, vector, targets, stride * weight),
+        (vector, targets, weight) ->
+            matmuls
+                .filter(any -> !census)
+                .ifPresentOrElse(
+                    fast -> fast.add(sums, true, vector, targets, stride * weight),
+                    () -> sums.addTraining(head, vector, targets, stride * weight)),
         done -> progress.accept(Math.min(all.count(), done * stride)));
+    matmuls.ifPresent(fast -> fast.finish(sums, true));
     add(
         data.heldOut(),
         weights,
-        sums::addValidation,
+        (vector, targets, weight) ->
+            matmuls.ifPresentOrElse(
+                fast -> fast.add(sums, false, vector, targets, weight),
+                () -> sums.addValidation(head, vector, targets, weight)),
         done -> progress.accept(data.trainingCount() + done));
+    matmuls.ifPresent(fast -> fast.finish(sums, false));
     return sums;
   }
 
@@ -134,7 +151,7 @@ public final class HeadVectors implements AutoCloseable {
   }
 
   private interface Adder {
-    void add(float[] head, float[] vector, float[] targets, double weight);
+    void add(float[] vector, float[] targets, double weight);
   }
 
   private void add(Examples examples, ClassWeights weights, Adder sums, LongConsumer progress) {
@@ -147,7 +164,7 @@ public final class HeadVectors implements AutoCloseable {
       vectors(
           batch,
           (vector, slot) ->
-              sums.add(head, vector, targets(batch, slot), weights.ofLoss(batch.target(slot))));
+              sums.add(vector, targets(batch, slot), weights.ofLoss(batch.target(slot))));
       progress.accept(Math.min(examples.count(), first + BATCH));
     }
   }
@@ -166,15 +183,25 @@ public final class HeadVectors implements AutoCloseable {
 
   private float[] targets(TokenBatch batch, int slot) {
     float[] targets = new float[shape.outputs()];
-    for (int i = 0; i < targets.length; i++) {
-      targets[i] =
-          config.head().realTargets() ? batch.value(slot, i) : i == batch.target(slot) ? 1 : 0;
+    if (config.head().realTargets()) {
+      for (int i = 0; i < targets.length; i++) {
+        targets[i] = batch.value(slot, i);
+      }
+    } else {
+      targets[batch.target(slot)] = 1;
     }
     return targets;
   }
 
   /** Gives the logits of each slot that has a target, with that slot. */
   public void logitsAtTargets(TokenBatch batch, ObjIntConsumer<float[]> each) {
+    if (matmuls.isPresent()) {
+      List<float[]> all = new ArrayList<>();
+      vectors(batch, (vector, slot) -> all.add(vector));
+      Iterator<float[]> logits = matmuls.get().logits(all).iterator();
+      IntStream.of(slots(batch)).forEach(slot -> each.accept(logits.next(), slot));
+      return;
+    }
     vectors(
         batch,
         (vector, slot) -> {
@@ -284,5 +311,6 @@ public final class HeadVectors implements AutoCloseable {
   @Override
   public void close() {
     cache.close();
+    matmuls.ifPresent(HeadMatmuls::close);
   }
 }

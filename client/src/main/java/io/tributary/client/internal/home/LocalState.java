@@ -67,10 +67,15 @@ public final class LocalState {
   }
 
   /** The state after the rounds before this one. */
-  public synchronized Vectors before(int round, JobSpec job) throws IOException {
+  public Vectors before(int round, JobSpec job) throws IOException {
+    return before(round, 0, job);
+  }
+
+  /** The same where so many of the first rounds were exchanges, which leave no state. */
+  public synchronized Vectors before(int round, int exchanges, JobSpec job) throws IOException {
     int counted = newest(NEXT, round, hasReceipt);
     if (seeksLostFiles) {
-      requireNoneLost(counted, round);
+      requireNoneLost(counted, round, exchanges);
     }
     int late = newest(LATE, round, other -> other > counted);
     float[][] last = counted == 0 ? null : read(counted + NEXT, job);
@@ -82,8 +87,8 @@ public final class LocalState {
   }
 
   /** An older file must not stand in for a lost one. Without any, the site begins anew. */
-  private void requireNoneLost(int counted, int round) {
-    for (int lost = round - 1; lost > counted; lost--) {
+  private void requireNoneLost(int counted, int round, int exchanges) {
+    for (int lost = round - 1; lost > Math.max(counted, exchanges); lost--) {
       if (hasReceipt.test(lost)) {
         Path path = directory.resolve(lost + NEXT);
         if (counted > 0) {

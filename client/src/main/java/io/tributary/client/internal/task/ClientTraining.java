@@ -220,7 +220,7 @@ public final class ClientTraining {
     if (stored.isPresent()) {
       LOG.info("task={} is answered with the stored update", order.id());
       if (order.terms().job().keepsStateAtSites()) {
-        storage.state(site, run).reinstate(order.stage().round());
+        storage.state(site, run).reinstate(order.id().round());
       }
       return stored.get();
     }
@@ -250,7 +250,7 @@ public final class ClientTraining {
   }
 
   /** This site's values in an exchange, without the losses that its policy withholds. */
-  private long[] headSums(TaskOrder order, float[] weights, TaskControl control)
+  private LongSupplier headSums(TaskOrder order, float[] weights, TaskControl control)
       throws IOException {
     JobSpec job = order.terms().job();
     boolean census = order.stage().isCensus();
@@ -267,9 +267,7 @@ public final class ClientTraining {
     if (!PolicyChecks.lets(datasets.policyFor(job), MetricNames.LOSS)) {
       sums.withholdValidation();
     }
-    return Arrays.copyOf(
-        new SolvingProgram(job).format().split(sums.words()),
-        order.step().summed().orElseThrow().count());
+    return new SolvingProgram(job).upload(census).values(sums);
   }
 
   private long[] analysisSums(TaskOrder order, float[] state, TaskControl control)
@@ -280,11 +278,11 @@ public final class ClientTraining {
   }
 
   private Answer sums(TaskOrder order, MaskedRound masks, long[] values) {
-    return new Answer(
-        order,
-        out -> writeSummed(order, masks, LongStream.of(values).iterator()::nextLong, out),
-        Map.of(),
-        null);
+    return sums(order, masks, LongStream.of(values).iterator()::nextLong);
+  }
+
+  private Answer sums(TaskOrder order, MaskedRound masks, LongSupplier values) {
+    return new Answer(order, out -> writeSummed(order, masks, values, out), Map.of(), null);
   }
 
   /** Null unless the site has data sets to tell apart. */

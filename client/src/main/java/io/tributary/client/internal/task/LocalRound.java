@@ -41,6 +41,8 @@ final class LocalRound implements Algorithm.Site {
   private final Layout layout;
   private final SiteName site;
   private final int round;
+  private final int sequence; // of the receipt, which counts exchanges too
+
   private final LocalTrainer trainer;
   private final TaskControl control;
   private final float[] serverVector;
@@ -59,6 +61,7 @@ final class LocalRound implements Algorithm.Site {
     this.layout = job.modelConfig().layout();
     this.site = site;
     this.round = order.stage().round();
+    this.sequence = order.id().round();
     this.trainer = trainer;
     this.control = control;
     this.steps = terms.plan().steps();
@@ -75,7 +78,7 @@ final class LocalRound implements Algorithm.Site {
     LocalState state = job.keepsStateAtSites() ? storage.state(site, run) : null;
     float[] leftOver = new float[0];
     if (state != null) {
-      LocalState.Vectors before = state.before(round, job);
+      LocalState.Vectors before = state.before(sequence, sequence - round, job);
       leftOver = before.leftOver();
       own =
           before.own() != null
@@ -125,7 +128,7 @@ final class LocalRound implements Algorithm.Site {
             "what this site keeps of the job holds NaN or infinity: training diverged, lower local.learning-rate");
       }
       control.checkNotCancelled();
-      state.keep(round, new LocalState.Vectors(own, leftOver), whole);
+      state.keep(sequence, new LocalState.Vectors(own, leftOver), whole);
     }
     return new TrainedUpdate(values, note, terms.declared(metrics), examples);
   }

@@ -59,10 +59,11 @@ final class JobFit {
     }
     long stateBytes = RoundProgram.of(job).stateValues() * Float.BYTES;
     long sumBytes = RoundProgram.of(job).headSums().map(Release::maxBytes).orElse(0L);
+    int states = STATES_ON_DISK + (sumBytes > 0 ? 1 : 0); // a solver's scratch file is as large
     double diskBytes =
         (double) Math.max(updateBytes, sumBytes) * sites
             + (double) modelBytes * MODELS_ON_DISK
-            + (double) stateBytes * STATES_ON_DISK;
+            + (double) stateBytes * states;
     if (diskBytes > usableDiskBytes) {
       throw new UserErrorException(
           UserErrorException.Kind.FAILED,
@@ -75,7 +76,7 @@ final class JobFit {
                   MODELS_ON_DISK,
                   stateBytes == 0
                       ? ""
-                      : " and " + STATES_ON_DISK + " optimizer states of " + stateBytes + " bytes",
+                      : " and " + states + " optimizer states of " + stateBytes + " bytes",
                   usableDiskBytes));
     }
   }

@@ -64,6 +64,10 @@ public record SiteVersion(List<String> capabilities) {
           new Need(Caller.MIN_PASSES, TunedDefaults::spreadsPasses),
           new Need(Caller.NOISY_HEADS, "local.head: noisy", Exchanges::areNoisy),
           new Need(Caller.SOLVED_HEADS, "local.head: solved", Exchanges::areIn),
+          new Need(
+              Caller.SOLVED_HEADS_2,
+              "a solved head of this size, or with this encoding or server optimizer",
+              Exchanges::needSecondVersion),
           new Need(Caller.CORRECTIONS, JobSpec::correctsExternally),
           new Need(Caller.TEXT_TASKS, JobSpec::readsAnnotations),
           new Need(

@@ -25,7 +25,8 @@ public record HeadObstacles(
     UpdateRules update,
     AggregationRules aggregation,
     ServerRules server,
-    Algorithm algorithm) {
+    Algorithm algorithm,
+    boolean noisy) {
   public static Optional<String> in(JobSpec job) {
     return job.rounds() == 0
         ? Optional.of("the job has no rounds")
@@ -36,7 +37,8 @@ public record HeadObstacles(
                 job.update(),
                 job.aggregation(),
                 job.server(),
-                job.algorithmUsed())
+                job.algorithmUsed(),
+                job.protectsRecords())
             .first();
   }
 
@@ -53,10 +55,10 @@ public record HeadObstacles(
               ? "solving would discard the checkpoint's own head"
               : "the job puts no new head on a pretrained model";
 
-    } else if (size > HeadShape.MAX_COEFFICIENTS) {
+    } else if (noisy && size > HeadShape.MAX_HELD) {
       why =
-          "it has %s weights, and at most %s are solved"
-              .formatted(size, HeadShape.MAX_COEFFICIENTS);
+          "it has %s weights, and at most %s are solved under differential privacy"
+              .formatted(size, HeadShape.MAX_HELD);
     } else if (round.cohort() > SumFormat.MAX_SITES) {
       why = "round.cohort is above " + SumFormat.MAX_SITES;
     } else if (!(algorithm instanceof FedAvg)) {
@@ -65,8 +67,7 @@ public record HeadObstacles(
       why = needsUpdates("the simulation's own function");
     } else if (model.personal() != null) {
       why = needsUpdates("model.personal");
-    } else if (update.encoding().feedsErrorBack()) {
-      why = needsUpdates("update.encoding " + update.encoding().name());
+
     } else if (update.clippingNorm() != null) {
       why = "update.clipping-norm cannot bound the sums of a solve";
     } else if (!aggregation.equals(AggregationRules.UNBOUNDED)) {
@@ -76,8 +77,6 @@ public record HeadObstacles(
               : needsUpdates("aggregation.rule " + aggregation.name());
     } else if (data.augment() != null && model.tuning().kind() == TuningRules.Kind.HEAD_ONLY) {
       why = "data.augment changes the vectors in every step";
-    } else if (server.optimizer().stateVectors() > 0) {
-      why = needsUpdates("server.optimizer " + server.optimizer().name());
     }
     return Optional.ofNullable(why);
   }
