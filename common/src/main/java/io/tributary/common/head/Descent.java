@@ -17,6 +17,9 @@ final class Descent {
   /** A record's least curvature in the first step. That of a rare class grows along the step. */
   private static final double FIRST_CURVATURE = 0.15;
 
+  /** A large head's offsets are estimates. Trusted fully, they take about twice the exchanges. */
+  private static final double DAMPING = 1.5;
+
   private final HeadShape shape;
   private final FeatureSpace space;
   private final Lbfgs memory;
@@ -153,7 +156,9 @@ final class Descent {
     double least = memory.isEmpty() ? FIRST_CURVATURE * sums.records : LONE_BIAS_RIDGE;
     Coefficients.RowChange divide =
         (output, row) -> {
-          double curvature = Math.max(least, sums.curvature(output)) + biasRidges[output];
+          double curvature =
+              Math.max(least, (shape.isLarge() ? DAMPING : 1) * sums.curvature(output))
+                  + biasRidges[output];
           // The records near a class's boundary lie off centre, which couples its weights and its
           // bias.
           float[] offset = Dense.times(shape.hasBias() ? 1 / curvature : 0, weighted.apply(output));

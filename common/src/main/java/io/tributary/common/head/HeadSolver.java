@@ -31,6 +31,9 @@ public final class HeadSolver {
   private static final int PATIENCE = 30;
   private static final double NEARLY_EXACT = 1e-5;
 
+  /** An exchange of a large head is costly, and smaller gains change next to no answer. */
+  private static final double ENOUGH = 3e-4;
+
   /**
    * By so much log-likelihood another ridge must validate better. Without it, a few easy validation
    * records would choose an overconfident head.
@@ -258,6 +261,9 @@ public final class HeadSolver {
   }
 
   private boolean isRefined(Descent.Trial trial) {
+    if (shape.isLarge() && !descent.isBlind()) {
+      return trial.gain() < ENOUGH || exchanges >= MAX_SEARCHING + PATIENCE / 2;
+    }
     return trial.gain() < (exchanges < PATIENCE ? EXACT : NEARLY_EXACT);
   }
 

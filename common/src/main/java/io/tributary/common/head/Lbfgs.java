@@ -15,7 +15,7 @@ final class Lbfgs {
   private static final int MIN_PAIRS = 3;
 
   /** How many values the steps of a large head may have on disk. Each exchange stores them. */
-  private static final int MAX_STORED = 16_000_000;
+  private static final int MAX_STORED = 8_000_000;
 
   private final Coefficients[] steps; // the newest first
   private final Coefficients[] changes;
