@@ -7,6 +7,7 @@ import io.tributary.client.internal.consent.JobMeter;
 import io.tributary.client.internal.consent.SiteConsent;
 import io.tributary.client.internal.datasets.SiteCatalogue;
 import io.tributary.client.internal.home.SiteHome;
+import io.tributary.client.internal.home.WorkDirectory;
 import io.tributary.client.internal.log.LogFollower;
 import io.tributary.client.internal.privacy.Budgets;
 import io.tributary.client.internal.privacy.SiteMasks;
@@ -139,6 +140,7 @@ public final class ClientCore {
             datasets,
             trainer,
             config -> SiteTrainers.need(trainer, config),
+            job -> SiteTrainers.data(trainer, job),
             storage,
             new AnalysisHistory(home, audit),
             ports.clock());
@@ -526,6 +528,7 @@ public final class ClientCore {
         nextAttempt.run();
       }
       tasks.release();
+      storage.work().ifPresent(WorkDirectory::close);
     } finally {
       try {
         leave("the site stops");

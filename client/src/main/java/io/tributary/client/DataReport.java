@@ -15,6 +15,7 @@ import io.tributary.client.data.TextEncoding;
 import io.tributary.client.data.TextLengths;
 import io.tributary.client.data.TokenizedTexts;
 import io.tributary.client.data.internal.files.DataProblems;
+import io.tributary.client.data.internal.texts.StoredTexts;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.privacy.Budgets;
 import io.tributary.client.internal.task.DataFindings;
@@ -184,12 +185,12 @@ public record DataReport(
         reading.rows(),
         reading.emptyTexts(),
         reading.dataset().textCount(),
-        reading.dataset().byteCount(),
+        StoredTexts.of(reading.dataset()).size(),
         copies,
         chats != null && chats.contextLength() == null
             ? TextModelConfig.BYTES
             : tokenizerOf(data, job),
-        chats == null ? (long) texts.tokens().length() : chats.tokens(),
+        chats == null ? texts.tokens().size() : chats.tokens(),
         chats == null ? TextLengths.of(texts) : chats.lengths(),
         labels(reading),
         texts.textsWithoutLabel(),

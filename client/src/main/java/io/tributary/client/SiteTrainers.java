@@ -5,6 +5,7 @@ import static io.tributary.common.config.UserErrorException.failed;
 import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.NumericTable;
+import io.tributary.client.data.SiteData;
 import io.tributary.client.data.SiteStatistics;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableColumns;
@@ -408,6 +409,16 @@ public final class SiteTrainers implements LocalTrainer {
     return trainer instanceof SiteTrainers own && own.pretrained != null
         ? own.pretrained.need(model)
         : JobOutline.of(model).toTrain();
+  }
+
+  /**
+   * Returns the data that a job would read, unless a program's own trainer keeps that to itself.
+   */
+  static Optional<SiteData> data(LocalTrainer trainer, JobSpec job) {
+    return (trainer instanceof SiteTrainers own ? own.datasetOf(job).texts : trainer)
+            instanceof ModelTrainer model
+        ? Optional.of(model.newestData())
+        : Optional.empty();
   }
 
   /** Returns what sets the engine to the precision of a task's run, on the thread that trains. */

@@ -108,6 +108,7 @@ class PrivacyAccountTest {
                 SiteDatasets.single(setup.policy()),
                 trainer,
                 config -> SiteTrainers.need(trainer, config),
+                any -> Optional.empty(),
                 storage,
                 AnalysisHistory.NONE,
                 Clock.systemUTC())

@@ -1,5 +1,6 @@
 package io.tributary.training;
 
+import io.tributary.common.head.StoredFields;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TextModelConfig;
@@ -7,6 +8,7 @@ import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.finetune.FineTuningEngine;
 import io.tributary.training.torch.TorchEngine;
+import java.io.IOException;
 import java.util.function.BiConsumer;
 import java.util.function.ObjIntConsumer;
 
@@ -107,6 +109,13 @@ final class AnswerEvaluator {
       answer++;
     }
     return answer;
+  }
+
+  /** Saves or restores the sums, which are all that it keeps of a language model. */
+  void store(StoredFields fields) throws IOException {
+    loss = fields.real(loss);
+    targets = fields.whole(targets);
+    right = fields.whole(right);
   }
 
   long targetCount() {

@@ -44,6 +44,18 @@ public final class BatchStream {
     }
   }
 
+  /** Passes over so many examples. */
+  void skip(long count) {
+    for (long left = count; left > 0; ) {
+      if (next == order.length) {
+        beginEpoch();
+      }
+      int taken = (int) Math.min(left, order.length - next);
+      next += taken;
+      left -= taken;
+    }
+  }
+
   private void beginEpoch() {
     epoch++;
     examples = source.training(seed, epoch);

@@ -1,10 +1,12 @@
 package io.tributary.training;
 
 import io.tributary.common.algorithm.LocalTraining;
+import io.tributary.common.head.StoredFields;
 import io.tributary.common.privacy.NoisySum;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
 import io.tributary.training.engine.ComputeThreads;
+import java.io.IOException;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -51,6 +53,8 @@ public final class ParameterUpdate {
   private final float[] start;
   private float[] correction; // null without one
   private int steps;
+  private boolean restored; // so any block may have had a gradient
+
   private float correctedRate;
   private float squareCorrection;
 
@@ -121,6 +125,15 @@ public final class ParameterUpdate {
     }
   }
 
+  /** Saves or restores all that it has learned. */
+  public void store(StoredFields fields) throws IOException {
+    int before = steps;
+    steps = fields.count(steps);
+    restored |= steps != before;
+    fields.floats(means);
+    fields.floats(squares);
+  }
+
   private void addProximalTerm(float[] parameters, float[] gradient) {
     float mu = local.proximalMu().floatValue();
     for (TensorSpec tensor : trained) {
@@ -182,7 +195,8 @@ public final class ParameterUpdate {
           for (int block = first; block < end; block++) {
             int from = (int) tensor.offset() + block * BLOCK;
             int to = from + Math.min(BLOCK, size - block * BLOCK);
-            moves[block] = moves[block] || !Arrays.equals(gradient, from, to, ZEROS, 0, to - from);
+            moves[block] =
+                moves[block] || restored || !Arrays.equals(gradient, from, to, ZEROS, 0, to - from);
             if (moves[block]) {
               adamW(parameters, gradient, from, to, packed + block * BLOCK, scale, kept);
             } else if (kept != 1) {

@@ -14,11 +14,13 @@ import io.tributary.common.job.Objective;
 import io.tributary.common.job.internal.PrivateScore;
 import io.tributary.common.privacy.NoisySum;
 import io.tributary.common.privacy.SecretStream;
+import io.tributary.common.spill.LoopCheckpoint;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
 import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
 import java.util.stream.DoubleStream;
@@ -94,8 +96,20 @@ public final class PrivateSteps {
     List<TensorSpec> trained = layout.trainableTensors();
     double expected = Math.min(local.batchSize(), records.length);
     int stepsPerTrial = Math.max(1, RECORDS_PER_TRIAL / local.batchSize());
-    for (long step = 0; step < local.steps(); step++) {
-      if (step % stepsPerTrial == 0) {
+    // The key is never saved, so the steps after a restart get new batches and new noise.
+    LoopCheckpoint checkpoint =
+        new LoopCheckpoint(
+            () -> List.of(local, learningRate, sigma, Arrays.deepHashCode(records)),
+            fields -> {
+              fields.floats(parameters);
+              update.store(fields);
+            });
+    int done = checkpoint.resume();
+    if (done > 0) {
+      model.reload();
+    }
+    for (long step = done; step < local.steps(); step++) {
+      if (step == done || step % stepsPerTrial == 0) {
         model.trial(true);
       }
       for (int place : outer.at(step << 32).batch(records.length, local.batchSize())) {
@@ -117,8 +131,10 @@ public final class PrivateSteps {
       }
       update.apply(parameters, gradient);
       model.reload();
+      checkpoint.reached((int) step + 1, Integer.MAX_VALUE);
       progress.accept(step + 1);
     }
+    checkpoint.delete();
     model.trial(true);
     // An update has zeros in the place of a frozen head.
     return (Exchanges.areNoisy(job) ? job.updateLayout() : layout)
@@ -192,10 +208,17 @@ public final class PrivateSteps {
    */
   public long[] evaluate(double sigma, double scoreSigma, LongConsumer progress) {
     PrivateScore score = PrivateScore.of(job);
-    long scores = 0;
+    AtomicLong scores = new AtomicLong();
     double most = PrivateScore.maxLoss(job);
-    long sum = 0;
-    for (int place = 0; place < records.length; place++) {
+    AtomicLong sum = new AtomicLong();
+    LoopCheckpoint checkpoint =
+        new LoopCheckpoint(
+            () -> List.of(Arrays.deepHashCode(records)),
+            fields -> {
+              sum.set(fields.whole(sum.get()));
+              scores.set(fields.whole(scores.get()));
+            });
+    for (int place = checkpoint.resume(); place < records.length; place++) {
       if (place % RECORDS_PER_TRIAL == 0) {
         model.trial(false);
       }
@@ -213,14 +236,18 @@ public final class PrivateSteps {
         total += Double.isFinite(loss) ? Math.max(0, loss) : most;
         shares += score.share(loss, model.lastAccuracy(), most);
       }
-      scores += (long) Math.rint(LOSS_UNITS * shares / records[place].length);
-      sum += (long) Math.rint(LOSS_UNITS * Math.min(total / records[place].length, most));
+      scores.addAndGet((long) Math.rint(LOSS_UNITS * shares / records[place].length));
+      sum.addAndGet((long) Math.rint(LOSS_UNITS * Math.min(total / records[place].length, most)));
+      checkpoint.reached(place + 1, Integer.MAX_VALUE);
       progress.accept(place + 1L);
     }
+    checkpoint.delete();
     model.trial(false);
     return new long[] {
-      sum + outer.gaussian(lossSpread(job, sigma)),
-      scoreSigma > 0 ? scores + outer.gaussian((long) Math.ceil(scoreSigma * (LOSS_UNITS + 1))) : 0
+      sum.get() + outer.gaussian(lossSpread(job, sigma)),
+      scoreSigma > 0
+          ? scores.get() + outer.gaussian((long) Math.ceil(scoreSigma * (LOSS_UNITS + 1)))
+          : 0
     };
   }
 

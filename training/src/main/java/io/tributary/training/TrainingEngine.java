@@ -6,6 +6,7 @@ import io.tributary.common.head.LastLayer;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.runtime.Derived;
 import io.tributary.common.tensor.Layout;
 import io.tributary.training.backend.BackendKind;
 import io.tributary.training.engine.ClassWeights;
@@ -48,6 +49,8 @@ public final class TrainingEngine implements AutoCloseable {
 
   /** Most logits of a batch that is evaluated: 64 MiB. */
   private static final long MAX_EVALUATION_LOGITS = 1L << 24;
+
+  private static final Derived<OwnClasses> OWN_CLASSES = new Derived<>();
 
   private final int threads;
   private final int encodingThreads;
@@ -199,7 +202,12 @@ public final class TrainingEngine implements AutoCloseable {
     Optional<LastLayer> solved =
         Optional.ofNullable(local.head()).flatMap(any -> LastLayer.of(config));
     Optional<OwnClasses> classes =
-        solved.map(any -> new OwnClasses(config, data.training(batchSeed, 0)));
+        solved.map(
+            any ->
+                OWN_CLASSES.get(
+                    data.whole(),
+                    config,
+                    () -> new OwnClasses(config, data.whole().training(batchSeed, 0))));
     // In a masked sum, zeros would count towards the quorum and hide nobody.
     if (classes.filter(OwnClasses::isOnlyOne).isPresent() && job != null && !job.masksUpdates()) {
       return new TrainingResult(base.clone(), data.trainingCount(), 0, Double.NaN);
@@ -221,8 +229,13 @@ public final class TrainingEngine implements AutoCloseable {
                 model.parameters(),
                 moments)
             .correctedBy(correction);
-    double lossSum = 0;
-    for (int step = 1; step <= steps; step++) {
+    TrainingCheckpoint checkpoint =
+        new TrainingCheckpoint(local, learningRate, batchSeed, steps, parameters, update::store);
+    int done = checkpoint.resume();
+    long read = Math.min(examplesLeft, (long) done * local.batchSize());
+    batches.skip(read);
+    examplesLeft -= read;
+    for (int step = done + 1; step <= steps; step++) {
       checkNotCancelled.run();
       batches.fill(batch, examplesLeft);
       examplesLeft -= local.batchSize();
@@ -231,7 +244,7 @@ public final class TrainingEngine implements AutoCloseable {
         throw new TrainingDivergedException(step, loss);
       }
       update.apply(parameters, gradient);
-      lossSum += loss;
+      checkpoint.stepDone(step, loss);
       progress.stepDone(step, steps, loss);
     }
     solved.ifPresent(last -> last.write(last.read(base), parameters, 0));
@@ -239,7 +252,7 @@ public final class TrainingEngine implements AutoCloseable {
         frozen == null ? parameters : config.layout().withTrainableValues(base, parameters),
         data.trainingCount(),
         steps,
-        lossSum / steps);
+        checkpoint.meanLoss());
   }
 
   /**
@@ -263,27 +276,46 @@ public final class TrainingEngine implements AutoCloseable {
     if (job != null && Exchanges.areIn(job)) {
       try (HeadVectors cached = headVectors(parameters)) {
         Consumer<TokenBatch> add = batch -> evaluator.add(cached::logitsAtTargets, batch);
-        inBatches(examples, batchSize, checkNotCancelled, add.andThen(told));
+        inBatches(
+            examples,
+            0,
+            batchSize,
+            checkNotCancelled,
+            (batch, index) -> add.andThen(told).accept(batch));
       }
     } else {
       Loaded model = load(parameters, batchSize, false);
       encodeAhead(() -> examples, checkNotCancelled);
-      Consumer<TokenBatch> add = batch -> evaluator.add(model.engine(), model.parameters(), batch);
-      inBatches(examples, batchSize, checkNotCancelled, add.andThen(told));
+      SavedEvaluation saved =
+          new SavedEvaluation(
+              config, parameters, evaluator, (examples.count() - 1) / batchSize + 1);
+      inBatches(
+          examples,
+          saved.resume(),
+          batchSize,
+          checkNotCancelled,
+          (batch, index) -> {
+            saved.add(model.engine(), model.parameters(), batch, index);
+            told.accept(batch);
+          });
     }
     return evaluator.evaluation();
   }
 
   private void inBatches(
-      Examples examples, int batchSize, Runnable checkNotCancelled, Consumer<TokenBatch> each) {
+      Examples examples,
+      int skipped,
+      int batchSize,
+      Runnable checkNotCancelled,
+      ObjIntConsumer<TokenBatch> each) {
     TokenBatch batch = TokenBatch.of(config, batchSize);
-    for (int first = 0; first < examples.count(); first += batchSize) {
+    for (int first = skipped * batchSize; first < examples.count(); first += batchSize) {
       checkNotCancelled.run();
       batch.clear();
       for (int i = 0; i < batchSize && first + i < examples.count(); i++) {
         examples.fill(first + i, batch, i);
       }
-      each.accept(batch);
+      each.accept(batch, first / batchSize);
     }
   }
 

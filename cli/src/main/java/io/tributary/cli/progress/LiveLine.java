@@ -2,6 +2,7 @@ package io.tributary.cli.progress;
 
 import io.tributary.common.config.OneLine;
 import io.tributary.common.runtime.Daemons;
+import io.tributary.common.runtime.LongWork;
 import java.io.PrintStream;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -157,7 +158,7 @@ public final class LiveLine {
     if (current == null) {
       return;
     }
-    Activity now = current.get();
+    Activity now = LongWork.current().map(Activity::working).orElseGet(current);
     long nanos = nanoTime.getAsLong();
     if (!now.text().equals(text)) {
       text = now.text();

@@ -84,6 +84,11 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
   }
 
   @Override
+  public void willTake(String sentence) {
+    say("%s", sentence);
+  }
+
+  @Override
   public void willRead(String sentence) {
     reading = Optional.of(sentence);
   }

@@ -1,15 +1,19 @@
 package io.tributary.client.chat;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import io.tributary.client.data.AnnotatedText;
 import io.tributary.client.data.ConversationReport;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TextLengths;
+import io.tributary.client.data.internal.texts.StoredTexts;
+import io.tributary.client.data.internal.texts.TextStore;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.runtime.Derived;
 import io.tributary.common.store.Json;
 import io.tributary.training.chat.ChatEncoder;
 import io.tributary.training.chat.ChatExample;
@@ -17,11 +21,9 @@ import io.tributary.training.chat.ChatExamples;
 import io.tributary.training.chat.Message;
 import io.tributary.training.examples.TokenMarks;
 import java.io.UncheckedIOException;
-import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.WeakHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,25 +33,19 @@ import org.slf4j.LoggerFactory;
 public final class Conversations {
   private static final Logger LOG = LoggerFactory.getLogger(Conversations.class);
 
-  /** A context that cuts nothing. */
-  private static final int UNCUT = Integer.MAX_VALUE - 1;
+  private static final Derived<Encoded> KEPT = new Derived<>();
 
-  private static final Map<SiteData, Conversations> KEPT =
-      Collections.synchronizedMap(new WeakHashMap<>());
+  private record Encoded(ChatExamples examples, ConversationReport report, AtomicBoolean warned) {}
 
-  private final List<String> texts;
-  private List<Object> encodedFor = List.of(); // guarded by this, as the next two
-  private @Nullable ChatExamples encoded;
-  private boolean warned;
+  private final TextStore texts;
 
-  private Conversations(List<String> texts) {
+  private Conversations(TextStore texts) {
     this.texts = texts;
   }
 
   /** Those of a site; empty if its data is something else. */
   public static Optional<Conversations> of(SiteData data) {
-    return data.conversations()
-        .map(texts -> KEPT.computeIfAbsent(data, any -> new Conversations(texts)));
+    return data.conversations().map(any -> new Conversations(StoredTexts.of(data.texts())));
   }
 
   /**
@@ -58,7 +54,7 @@ public final class Conversations {
    *
    * @throws UserErrorException if the model learns no conversations, whatever these hold
    */
-  private synchronized ChatExamples encoded(JobSpec job) {
+  private Encoded encoded(JobSpec job) {
     if (job.objective() != Objective.LANGUAGE_MODEL && job.objective() != Objective.INFILLING) {
       throw UserErrorException.usage(
           "the job's objective is %s but this site's data is conversations, which need a model that writes text: if they are none, state data.text or data.format in the site's file"
@@ -73,56 +69,73 @@ public final class Conversations {
       throw UserErrorException.usage(
           "model.vocabulary-size is " + model.vocabularySize() + " but bytes need 256: raise it");
     }
-    boolean waits = waitsForBase(job);
-    List<Object> key = List.of(model, waits);
-    if (encoded == null || !key.equals(encodedFor)) {
-      encoded =
-          waits
-              ? encode(ChatEncoder.ofBytes(model.stack()), UNCUT)
-              : ChatEncoder.atSite(model, encoder -> encode(encoder, model.contextLength()));
-      encodedFor = key;
-      warned = waits;
-    }
-    return encoded;
+    return waitsForBase(job)
+        ? asBytes(model.stack())
+        : KEPT.get(
+            texts,
+            model,
+            () -> {
+              if (!texts.isLarge()) {
+                return ChatEncoder.atSite(model, encoder -> encode(encoder, model.contextLength()));
+              }
+              try (ChatEncoder own = ChatEncoder.atSite(model)) {
+                return encode(own, model.contextLength());
+              }
+            });
+  }
+
+  private Encoded asBytes(Stack stack) {
+    return KEPT.get(texts, stack, () -> encode(ChatEncoder.ofBytes(stack), ChatExamples.UNCUT));
   }
 
   private static boolean waitsForBase(JobSpec job) {
     return job.model().base() != null && BaseFiles.find(job.model().base()).isEmpty();
   }
 
-  private ChatExamples encode(ChatEncoder encoder, int contextLength) {
-    return new ChatExamples(texts.size(), this::messages, encoder, contextLength);
+  private Encoded encode(ChatEncoder encoder, int contextLength) {
+    ChatExamples examples =
+        new ChatExamples(
+            texts.encodeEach(
+                "chat " + contextLength,
+                text -> ChatExamples.encode(messages(text), encoder, contextLength)),
+            index -> messages(texts.annotated(index)),
+            encoder,
+            contextLength);
+    boolean standsIn = contextLength == ChatExamples.UNCUT;
+    return new Encoded(
+        examples, counted(examples, standsIn ? null : contextLength), new AtomicBoolean(standsIn));
   }
 
   /** Returns the examples of a job, and logs once what is cut off or left out. */
-  public synchronized ChatExamples examples(JobSpec job) {
-    ChatExamples examples = encoded(job);
-    if (!warned) {
-      report(job).warnings().forEach(warning -> LOG.warn("job={} {}", job.name(), warning));
+  public ChatExamples examples(JobSpec job) {
+    Encoded encoded = encoded(job);
+    if (!encoded.warned().getAndSet(true)) {
+      encoded.report().warnings().forEach(warning -> LOG.warn("job={} {}", job.name(), warning));
     }
-    return examples;
+    encoded.examples().save();
+    return encoded.examples();
   }
 
   /**
    * What a job's model makes of them; without a job, or one that takes none, a model of bytes. Its
    * warnings are then not logged.
    */
-  public synchronized ConversationReport report(@Nullable JobSpec job) {
+  public ConversationReport report(@Nullable JobSpec job) {
     if (job != null && !waitsForBase(job)) {
       try {
-        ChatExamples examples = encoded(job);
-        warned = true;
-        return counted(examples, job.model().textConfig().contextLength());
+        Encoded encoded = encoded(job);
+        encoded.warned().set(true);
+        return encoded.report();
       } catch (UserErrorException toldByThePlan) {
         return report(null);
       }
     }
-    return counted(encode(ChatEncoder.ofBytes(Stack.DECODER), UNCUT), null);
+    return asBytes(Stack.DECODER).report();
   }
 
-  private List<Message> messages(int index) {
+  private static List<Message> messages(AnnotatedText text) {
     try {
-      return List.of(Json.MAPPER.readValue(texts.get(index), Message[].class));
+      return List.of(Json.MAPPER.readValue(text.text(), Message[].class));
     } catch (JsonProcessingException e) {
       throw new UncheckedIOException(e);
     }
@@ -131,17 +144,25 @@ public final class Conversations {
   private static ConversationReport counted(
       ChatExamples examples, @Nullable Integer contextLength) {
     List<ChatExample> all = examples.all();
-    List<ChatExample> cut = all.stream().filter(ChatExample::isCut).toList();
-    int[] lengths =
-        all.stream().mapToInt(ChatExample::length).filter(length -> length > 0).toArray();
+    IntStream.Builder each = IntStream.builder();
+    long targets = 0;
+    int cut = 0;
+    int lost = 0;
+    for (ChatExample example : all) {
+      each.add(example.length());
+      targets += example.targetCount();
+      cut += example.isCut() ? 1 : 0;
+      lost += example.isCut() && example.targetCount() == 0 ? 1 : 0;
+    }
+    int[] lengths = each.build().filter(length -> length > 0).toArray();
     return new ConversationReport(
         all.size(),
         contextLength,
         IntStream.of(lengths).asLongStream().sum(),
         lengths.length == 0 ? null : TextLengths.ofEach(lengths),
-        all.stream().mapToLong(ChatExample::targetCount).sum(),
-        cut.size(),
-        (int) cut.stream().filter(each -> each.targetCount() == 0).count(),
+        targets,
+        cut,
+        lost,
         examples.leftOut(),
         examples.sample());
   }

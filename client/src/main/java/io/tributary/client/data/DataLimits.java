@@ -6,7 +6,7 @@ import io.tributary.common.config.Kinds;
  * Every bound on what a site reads, in one place. What is counted is bounded before it is held.
  *
  * @param maxBytes of all texts together, as UTF-8
- * @param heapBytes of which a quarter may be texts
+ * @param heapBytes of which a quarter may hold rows, or the places of texts
  * @param maxFiles that they are spread over
  * @param maxDepth of directories in directories
  * @param maxFileBytes of one file with columns or JSON lines; other columns need not be held
@@ -36,12 +36,12 @@ public record DataLimits(
   /** For a heap of this size. */
   public static DataLimits forHeap(long heapBytes) {
     return new DataLimits(
-        1L << 30,
+        32L << 30,
         heapBytes,
-        100_000,
-        32,
-        4L << 30,
         2_000_000,
+        32,
+        64L << 30,
+        20_000_000,
         4 << 20,
         MAX_COLUMNS,
         10_000,

@@ -8,6 +8,7 @@ import io.tributary.client.data.internal.files.DataProblems;
 import io.tributary.client.data.internal.files.DecodingReader;
 import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.client.data.internal.files.FileListing;
+import io.tributary.client.data.internal.files.RowCount;
 import io.tributary.client.data.internal.files.SourceKeys;
 import io.tributary.client.data.internal.texts.LabelColumns;
 import io.tributary.client.data.internal.texts.SiteColumn;
@@ -16,6 +17,7 @@ import io.tributary.client.data.internal.texts.TextFiles;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
+import io.tributary.common.runtime.LongWork;
 import io.tributary.common.tags.Tag;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -52,6 +54,13 @@ public final class DataReader {
 
   /** The same, and tells {@code sites} the site of each row unless it is null. */
   static DataReading read(DataSource stated, DataLimits limits, SiteColumn sites) {
+    try (LongWork progress = LongWork.begin("reading the texts", 0)) {
+      return read(stated, limits, sites, progress);
+    }
+  }
+
+  private static DataReading read(
+      DataSource stated, DataLimits limits, SiteColumn sites, LongWork progress) {
     DataSource source = stated.asConversations().orElseGet(() -> SourceKeys.completed(stated));
     if (source.holdsTable()) {
       throw new UserErrorException(
@@ -61,12 +70,15 @@ public final class DataReader {
     }
     List<Path> files = FileListing.at(SourceKeys.location(source), limits);
     DataProblems problems = new DataProblems(limits.maxProblems());
-    TextCollector collector = new TextCollector(source, limits, problems, Records::person);
+    TextCollector collector =
+        new TextCollector(source, limits, problems, Records::person, progress);
     TextFiles texts = new TextFiles(collector, sites);
     if (!source.format().hasColumns()
         && source.format() != DataFormat.CONLL
         && DecodingReader.charset(source.encoding()).equals(StandardCharsets.UTF_8)) {
       expectPlain(files, collector);
+    } else {
+      collector.expectRows(RowCount.atLeast(files, limits));
     }
     for (Path file : files) {
       try {
@@ -80,7 +92,11 @@ public final class DataReader {
             "cannot be read (" + OneLine.of(e) + "): check that it is there and readable");
       }
     }
-    TextDataset dataset = collector.dataset(TextDataset::new);
+    TextDataset dataset =
+        collector
+            .texts()
+            .map(store -> new TextDataset(SourceKeys.location(source), store))
+            .orElse(null);
     if (dataset == null && !problems.anyUnreadable()) {
       problems.unreadable(null, null, nothingIn(source, collector));
     } else if (collector.withoutLabel() > 0) {

@@ -27,6 +27,7 @@ import org.slf4j.LoggerFactory;
 public final class DataWatch implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DataWatch.class);
   private static final long THREAD_IDLE_SECONDS = 1;
+  private static final long SLOW_LOOK_NANOS = 2_000_000_000;
 
   private final DataSource source;
   private final Path tokenizer;
@@ -41,6 +42,7 @@ public final class DataWatch implements AutoCloseable {
   private Version seen; // of the last reading, whether or not that could be used
   private String fault; // why it could not; else null
   private long expiries;
+  private long nextLookNanos = System.nanoTime();
 
   /** The fingerprint is empty if nothing is there. */
   private record Version(String fingerprint, long expiries) {}
@@ -81,8 +83,12 @@ public final class DataWatch implements AutoCloseable {
   }
 
   private Version version() {
+    long began = System.nanoTime();
     String fingerprint = FileChanges.look(source, limits);
+    long took = System.nanoTime() - began;
     synchronized (this) {
+      // Listing a million files before each task would keep a core busy.
+      nextLookNanos = began + (took > SLOW_LOOK_NANOS ? 20 * took : 0);
       return new Version(fingerprint, expiries);
     }
   }
@@ -146,12 +152,16 @@ public final class DataWatch implements AutoCloseable {
   public Optional<SiteData> changed(long waitMillis) {
     Future<?> look;
     synchronized (this) {
-      if (fresh == null && (looking == null || looking.isDone())) {
+      if (fresh == null
+          && System.nanoTime() - nextLookNanos >= 0
+          && (looking == null || looking.isDone())) {
         looking = thread.submit(this::lookAndRead);
       }
       look = looking;
     }
-    await(look, waitMillis);
+    if (look != null) {
+      await(look, waitMillis);
+    }
     synchronized (this) {
       SiteData taken = fresh;
       fresh = null;

@@ -1,10 +1,6 @@
 package io.tributary.client.data;
 
 import io.tributary.common.model.Span;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -42,26 +38,5 @@ public record Markup(int firstLength, Kind kind, List<Span> spans) {
   /** The label of each span. */
   public List<String> labels() {
     return spans.stream().map(Span::label).toList();
-  }
-
-  void write(DataOutputStream out) throws IOException {
-    out.writeInt(firstLength);
-    out.writeUTF(kind.name());
-    out.writeInt(spans.size());
-    for (Span span : spans) {
-      out.writeInt(span.start());
-      out.writeInt(span.end());
-      out.writeUTF(span.label());
-    }
-  }
-
-  static Markup read(DataInputStream in) throws IOException {
-    int firstLength = in.readInt();
-    Kind kind = Kind.valueOf(in.readUTF());
-    List<Span> spans = new ArrayList<>();
-    for (int left = in.readInt(); left > 0; left--) {
-      spans.add(new Span(in.readInt(), in.readInt(), in.readUTF().intern()));
-    }
-    return new Markup(firstLength, kind, spans);
   }
 }

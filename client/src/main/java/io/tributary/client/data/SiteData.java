@@ -2,22 +2,20 @@ package io.tributary.client.data;
 
 import io.tributary.client.data.internal.files.SourceKeys;
 import io.tributary.client.data.internal.images.ImageGroups;
-import io.tributary.client.data.internal.texts.TextRange;
+import io.tributary.client.data.internal.texts.TextStore;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.random.CounterRandom;
+import io.tributary.common.runtime.Derived;
 import io.tributary.common.usage.Require;
-import io.tributary.training.examples.TextTokens;
 import io.tributary.training.examples.TokenMarks;
-import io.tributary.training.pretrained.BaseTokenizers;
 import io.tributary.training.table.ScaledRows;
 import io.tributary.training.tokens.HuggingFaceTextTokenizer;
 import io.tributary.training.tokens.TextTokenizer;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -37,6 +35,7 @@ import java.util.stream.Stream;
  */
 public final class SiteData {
   private static final int MAX_KEPT_JOBS = 2;
+  private static final Derived<TokenizedTexts> BY_BASE = new Derived<>();
   private final TokenizedTexts bytes;
   private final String tokenizer;
   private final TokenizedTexts tokenized;
@@ -51,8 +50,6 @@ public final class SiteData {
   private double noise; // its deviation
   private Records textRecords; // guarded by this, as the next
   private TableRecords tableRecords;
-  private String baseDigest; // guarded by this, as the next
-  private TokenizedTexts byBase;
 
   /** A table as a private job reads it: every row has its place, usable or not. */
   public record TableRecords(Table table, Records records, TableReading reading, ScaledRows rows) {}
@@ -235,15 +232,15 @@ public final class SiteData {
   /**
    * Texts as bytes, and as the tokens of a {@code tokenizer.json} unless it is null.
    *
-   * @throws io.tributary.common.config.UserErrorException if the tokenizer cannot be used, or there
-   *     are more tokens than {@code limits} have room for
+   * @throws io.tributary.common.config.UserErrorException if the tokenizer cannot be used, or the
+   *     temporary directory is full
    */
   public static SiteData of(TextDataset texts, Path tokenizer, DataLimits limits) {
     if (tokenizer == null) {
       return of(texts);
     }
     try (TextTokenizer opened = HuggingFaceTextTokenizer.open(tokenizer)) {
-      return of(texts, opened, limits.heapBytes());
+      return of(texts, opened);
     }
   }
 
@@ -254,20 +251,21 @@ public final class SiteData {
 
   /** One text as bytes alone; never copied and never to be changed. */
   public static SiteData ofText(byte[] utf8) {
-    return of(new TextDataset(null, utf8, List.of(new TextRange(null, 0, utf8.length)), 0, null));
+    TextStore text = new TextStore(utf8, 0, false);
+    text.add(utf8.length, null, Markup.NONE);
+    return of(new TextDataset(null, text));
   }
 
   /** The same with each paragraph as a text, and so as a record. */
   public static SiteData ofParagraphs(byte[] utf8) {
-    List<TextRange> texts = new ArrayList<>();
-    for (int start = 0, end = 1; end <= utf8.length; end++) {
+    TextStore texts = new TextStore(utf8, 0, false);
+    for (int end = 1; end <= utf8.length; end++) {
       if (end == utf8.length
           || (end > 1 && utf8[end - 2] == '\n' && utf8[end - 1] == '\n' && utf8[end] != '\n')) {
-        texts.add(new TextRange(null, start, end));
-        start = end;
+        texts.add(end, null, Markup.NONE);
       }
     }
-    return of(new TextDataset(null, utf8, texts, 0, null));
+    return of(new TextDataset(null, texts));
   }
 
   /** The records of texts; those without a character come last. */
@@ -312,13 +310,13 @@ public final class SiteData {
   }
 
   /** Texts as bytes and as a tokenizer's tokens; the tokenizer is not used after that. */
-  static SiteData of(TextDataset texts, TextTokenizer tokenizer, long heapBytes) {
-    TokenizedTexts tokenized = TokenizedTexts.of(texts, tokenizer, heapBytes);
+  static SiteData of(TextDataset texts, TextTokenizer tokenizer) {
+    TokenizedTexts tokenized = TokenizedTexts.of(texts, tokenizer);
     return new SiteData(texts, tokenizer.digest(), tokenized);
   }
 
   private static TokenizedTexts asBytes(TextDataset texts) {
-    return new TokenizedTexts(TextTokens.ofBytes(texts.bytes()), TokenMarks.BYTES, texts.texts());
+    return new TokenizedTexts(texts.store, TokenMarks.BYTES);
   }
 
   /** The texts by the tokenizer of a job, if this site has it. */
@@ -334,21 +332,20 @@ public final class SiteData {
    * next task. Before that has come, bytes stand in for tokens: enough to check labels and sizes,
    * while no engine could start.
    */
-  public synchronized Optional<TokenizedTexts> readBy(TextModelConfig model) {
+  public Optional<TokenizedTexts> readBy(TextModelConfig model) {
     if (model.base() == null || dataset == null) {
       return by(model.tokenizer());
     }
-    if (!model.base().digest().equals(baseDigest)) {
-      if (BaseFiles.find(model.base()).isEmpty()) {
-        return Optional.of(bytes);
-      }
-      byBase =
-          BaseTokenizers.with(
-              model.base(),
-              words -> TokenizedTexts.of(dataset, words, DataLimits.standard().heapBytes()));
-      baseDigest = model.base().digest();
+    if (BaseFiles.find(model.base()).isEmpty()) {
+      return Optional.of(bytes);
     }
-    return Optional.of(byBase);
+    TokenizedTexts texts =
+        BY_BASE.get(
+            dataset,
+            model.base().digest(),
+            () -> dataset.store.withTokenizerOf(model, words -> TokenizedTexts.of(dataset, words)));
+    texts.tokens.save();
+    return Optional.of(texts);
   }
 
   /** The digest of this site's own tokenizer, or {@link TextModelConfig#BYTES} if it has none. */

@@ -8,13 +8,11 @@ import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.client.data.internal.files.DataProblems;
 import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.client.data.internal.files.FileListing;
-import io.tributary.client.data.internal.files.MemoryBounds;
 import io.tributary.client.data.internal.files.SourceKeys;
 import io.tributary.client.data.internal.texts.LabelColumns;
 import io.tributary.client.data.internal.texts.SiteColumn;
 import io.tributary.client.data.internal.texts.TextRange;
 import io.tributary.common.config.Kinds;
-import io.tributary.common.config.UserErrorException;
 import io.tributary.common.usage.Require;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -186,7 +184,7 @@ public final class TextCorpus {
     }
     DataLimits limits = DataLimits.standard();
     Map<String, List<TextDataset>> read = new HashMap<>();
-    long bytes = 0;
+
     for (Path part : parts) {
       DataSource source = source(part, label);
       if (columns
@@ -206,8 +204,7 @@ public final class TextCorpus {
       TextDataset texts = reading.sound();
       warnings.addAll(reading.problems());
       DataProblems.ofEmpty(source.path(), reading.emptyTexts()).ifPresent(warnings::add);
-      bytes += texts.byteCount() + (long) MemoryBounds.BYTES_A_TEXT * texts.textCount();
-      requireRoom(bytes, limits);
+
       if (label != null) {
         requireLabels(part, texts, classes);
       }
@@ -367,19 +364,6 @@ public final class TextCorpus {
       throw usage(
           "%s has the labels %s but the job's data.classes are %s: add them there, or map them by data.labels in the file of --config"
               .formatted(part, DataErrors.shown(others), DataErrors.shown(classes)));
-    }
-  }
-
-  private void requireRoom(long bytes, DataLimits limits) {
-    long room = Math.min(MemoryBounds.room(limits), limits.maxBytes());
-    if (bytes > room) {
-      throw UserErrorException.failed(
-          "the texts of %s take at least %d bytes but there is room for %d: name less text%s"
-              .formatted(
-                  root,
-                  bytes,
-                  room,
-                  room < limits.maxBytes() ? ", or raise -Xmx by TRIBUTARY_JAVA_OPTS" : ""));
     }
   }
 }

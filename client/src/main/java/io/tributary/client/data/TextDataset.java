@@ -1,11 +1,14 @@
 package io.tributary.client.data;
 
 import io.tributary.client.data.internal.texts.TextRange;
+import io.tributary.client.data.internal.texts.TextStore;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.runtime.Views;
+import io.tributary.common.store.Sha256;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.AbstractList;
-import java.util.Arrays;
+import java.security.MessageDigest;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -23,29 +26,11 @@ import java.util.Optional;
  */
 public final class TextDataset {
   private final Path source;
-  private final byte[] bytes;
-  private final List<TextRange> texts;
-  private final int emptyTexts;
-  private final boolean conversations;
-  private final long[] persons; // of the texts, then of the empty ones; null without data.person
+  final TextStore store;
 
-  TextDataset(Path source, byte[] bytes, List<TextRange> texts, int emptyTexts, long[] persons) {
-    this(source, bytes, texts, emptyTexts, persons, false);
-  }
-
-  TextDataset(
-      Path source,
-      byte[] bytes,
-      List<TextRange> texts,
-      int emptyTexts,
-      long[] persons,
-      boolean conversations) {
-    this.conversations = conversations;
-    this.emptyTexts = emptyTexts;
-    this.persons = persons;
+  TextDataset(Path source, TextStore store) {
     this.source = source;
-    this.bytes = bytes;
-    this.texts = List.copyOf(texts);
+    this.store = store;
   }
 
   /**
@@ -63,97 +48,75 @@ public final class TextDataset {
 
   /** An empty text keeps its place, behind the others. */
   Records records() {
-    if (persons != null) {
-      return new Records(persons, true);
+    if (persons() != null) {
+      return new Records(persons(), true);
     }
-    long[] names =
-        texts.stream()
-            .mapToLong(
-                text ->
-                    Records.name(
-                        text.label()
-                            + "\0"
-                            + new String(
-                                bytes,
-                                text.start(),
-                                text.end() - text.start(),
-                                StandardCharsets.UTF_8)))
-            .toArray();
-    return new Records(Arrays.copyOf(names, names.length + emptyTexts), false);
+    long[] names = new long[textCount() + emptyTexts()];
+    MessageDigest sha256 = Sha256.begin();
+    for (int text = 0; text < textCount(); text++) {
+      sha256.update((label(text) + "\0").getBytes(StandardCharsets.UTF_8));
+      store.pieces(text).forEach(sha256::update);
+      names[text] = ByteBuffer.wrap(sha256.digest()).getLong();
+    }
+    return new Records(names, false);
   }
 
   /**
-   * All texts, joined by newlines; UTF-8. Not a copy, as they may be large: never to be changed.
+   * All texts, joined by newlines; UTF-8. They are read into memory for this, so a large data set
+   * refuses.
    */
   public byte[] bytes() {
-    return bytes;
+    return store.read(0, store.size());
   }
 
   /** Where in {@link #bytes()} each text is, in order. */
   List<TextRange> texts() {
-    return texts;
+    return store.texts();
   }
 
   /** A text, counted from 0, with all that its row says of it. */
   public AnnotatedText annotated(int index) {
-    TextRange text = texts.get(index);
-    return new AnnotatedText(
-        new String(bytes, text.start(), text.end() - text.start(), StandardCharsets.UTF_8),
-        text.label(),
-        text.markup());
+    return store.annotated(index);
   }
 
   /** The label of a text, counted from 0; null if it has none. */
   public String label(int text) {
-    return texts.get(text).label();
+    return store.label(text);
   }
 
   /**
    * Number of rows or files without a text. They are records too, and count on from the last text.
    */
   int emptyTexts() {
-    return emptyTexts;
+    return store.emptyTexts();
   }
 
   /** The person of each record; null without {@code data.person}. */
   long[] persons() {
-    return persons;
+    return store.persons();
   }
 
   /** Its texts, if they are conversations: each is a JSON list of messages. */
   Optional<List<String>> conversations() {
-    return !conversations
-        ? Optional.empty()
-        : Optional.of(
-            new AbstractList<>() {
-              @Override
-              public String get(int index) {
-                TextRange text = texts.get(index);
-                return new String(
-                    bytes, text.start(), text.end() - text.start(), StandardCharsets.UTF_8);
-              }
-
-              @Override
-              public int size() {
-                return texts.size();
-              }
-            });
+    return store.holdsConversations()
+        ? Optional.of(Views.list(textCount(), index -> annotated(index).text()))
+        : Optional.empty();
   }
 
-  /** Length of {@link #bytes()}. */
+  /** Length of {@link #bytes()}; an {@link ArithmeticException} from 2 GiB on. */
   public int byteCount() {
-    return bytes.length;
+    return Math.toIntExact(store.size());
   }
 
   /** Number of texts; none is empty. */
   public int textCount() {
-    return texts.size();
+    return store.count();
   }
 
   @Override
   public String toString() {
     return String.format(
-        Locale.ROOT, "%s (%,d bytes in %,d texts)", source, bytes.length, texts.size());
+        Locale.ROOT, "%s (%,d bytes in %,d texts)", source, store.size(), store.count());
   }
 
   /**

@@ -1,31 +1,31 @@
 package io.tributary.client.data;
 
 import io.tributary.client.data.cells.Vocabulary;
+import io.tributary.client.data.internal.texts.Markups;
 import io.tributary.client.data.internal.texts.TextRange;
+import io.tributary.client.data.internal.texts.TextStore;
+import io.tributary.common.usage.Require;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
-import java.util.stream.LongStream;
 
 /**
  * Splits, joins and serializes {@link TextDataset}s. Each result equals what a site reads from a
  * file with just those rows.
  */
 public final class TextDatasets {
-  private static final int CONVERSATIONS = 'c';
 
   private TextDatasets() {}
 
   /** The records with these indices, which ascend. */
   public static TextDataset select(TextDataset from, int[] records) {
-    Builder selected = new Builder();
+    Builder selected = new Builder(List.of(from));
     for (int record : records) {
       selected.add(from, record);
     }
@@ -41,7 +41,7 @@ public final class TextDatasets {
       return from;
     }
     Vocabulary known = Vocabulary.ofValues(classes);
-    Builder all = new Builder();
+    Builder all = new Builder(List.of(from));
     for (int record = 0; record < from.textCount() + from.emptyTexts(); record++) {
       int at = record < from.textCount() ? known.indexOf(from.texts().get(record).onlyLabel()) : -1;
       all.add(from, record, at < 0, at < 0 ? null : classes.get(at));
@@ -54,7 +54,7 @@ public final class TextDatasets {
     if (parts.size() == 1) {
       return parts.iterator().next();
     }
-    Builder all = new Builder();
+    Builder all = new Builder(parts);
     for (TextDataset part : parts) {
       for (int record = 0; record < part.textCount() + part.emptyTexts(); record++) {
         all.add(part, record);
@@ -65,31 +65,12 @@ public final class TextDatasets {
 
   /** All that training depends on, for a digest or for another process of one simulation. */
   public static byte[] serialize(TextDataset dataset) throws IOException {
+    Require.that(
+        dataset.store.size() <= 1 << 30,
+        "%s cannot be sent to a cluster, whose bound is 1 GiB for a file or folder: simulate without --cluster"
+            .formatted(dataset));
     ByteArrayOutputStream bytes = new ByteArrayOutputStream(dataset.byteCount());
-    DataOutputStream out = new DataOutputStream(bytes);
-    out.writeInt(dataset.byteCount());
-    out.write(dataset.bytes());
-    out.writeInt(dataset.textCount());
-    for (TextRange text : dataset.texts()) {
-      out.writeUTF(Objects.requireNonNullElse(text.label(), "")); // no label is empty
-      out.writeInt(text.start());
-      boolean marked = !text.markup().equals(Markup.NONE);
-      out.writeInt(
-          marked ? -text.end() : text.end()); // plain texts keep their bytes, and so their digests
-      if (marked) {
-        text.markup().write(out);
-      }
-    }
-    out.writeInt(dataset.emptyTexts());
-    out.writeBoolean(dataset.persons() != null);
-    if (dataset.persons() != null) {
-      for (long person : dataset.persons()) {
-        out.writeLong(person);
-      }
-    }
-    if (dataset.conversations().isPresent()) { // other data keeps its digest
-      out.write(CONVERSATIONS);
-    }
+    dataset.store.serialize(bytes);
     return bytes.toByteArray();
   }
 
@@ -107,56 +88,50 @@ public final class TextDatasets {
               label.isEmpty() ? null : label.intern(),
               start,
               Math.abs(end),
-              end < 0 ? Markup.read(in) : Markup.NONE));
+              end < 0 ? Markups.read(in) : Markup.NONE));
     }
     int emptyTexts = in.readInt();
     long[] persons = in.readBoolean() ? new long[texts.size() + emptyTexts] : null;
     for (int i = 0; persons != null && i < persons.length; i++) {
       persons[i] = in.readLong();
     }
-    return new TextDataset(null, bytes, texts, emptyTexts, persons, in.read() == CONVERSATIONS);
+    int gap = texts.size() < 2 ? 1 : (int) (texts.get(1).start() - texts.get(0).end());
+    TextStore store = new TextStore(bytes, gap, in.read() == TextStore.CONVERSATIONS);
+    texts.forEach(text -> store.add(text.end(), text.label(), text.markup()));
+    for (int i = 0; i < emptyTexts; i++) {
+      store.addEmpty();
+    }
+    for (int i = 0; persons != null && i < persons.length; i++) {
+      store.addPerson(persons[i], i >= texts.size());
+    }
+    return new TextDataset(null, store);
   }
 
-  private static final class Builder {
-    private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    private final List<TextRange> texts = new ArrayList<>();
-    private final LongStream.Builder persons = LongStream.builder();
-    private final LongStream.Builder personsOfEmpty = LongStream.builder();
-    private int emptyTexts;
-    private boolean conversations;
+  private record Builder(TextStore store) {
+    Builder(Collection<TextDataset> like) {
+      this(new TextStore(like.stream().anyMatch(part -> part.store.holdsConversations())));
+    }
 
     void add(TextDataset from, int record) {
       boolean empty = record >= from.textCount();
-      add(from, record, empty, empty ? null : from.texts().get(record).label());
+      add(from, record, empty, empty ? null : from.label(record));
     }
 
     void add(TextDataset from, int record, boolean empty, String label) {
-      conversations = from.conversations().isPresent();
       if (from.persons() != null) {
-        (empty ? personsOfEmpty : persons).add(from.persons()[record]);
+        store.addPerson(from.persons()[record], empty);
       }
       if (empty) {
-        emptyTexts++;
+        store.addEmpty();
         return;
       }
-      if (!texts.isEmpty()) {
-        bytes.write('\n');
-      }
-      TextRange text = from.texts().get(record);
-      int start = bytes.size();
-      bytes.write(from.bytes(), text.start(), text.end() - text.start());
-      texts.add(new TextRange(label, start, bytes.size(), text.markup()));
+      store.begin();
+      from.store.pieces(record).forEach(piece -> store.append(ByteBuffer.wrap(piece)));
+      store.add(store.size(), label, from.store.markup(record));
     }
 
     TextDataset build() {
-      long[] all = LongStream.concat(persons.build(), personsOfEmpty.build()).toArray();
-      return new TextDataset(
-          null,
-          bytes.toByteArray(),
-          texts,
-          emptyTexts,
-          all.length == 0 ? null : all,
-          conversations);
+      return new TextDataset(null, store);
     }
   }
 }

@@ -38,7 +38,7 @@ public record TextLengths(
   private static int[] lengths(TokenizedTexts texts) {
     int[] lengths = new int[texts.count()];
     for (int i = 0; i < lengths.length; i++) {
-      lengths[i] = texts.text(i).end() - texts.text(i).start();
+      lengths[i] = (int) Math.min(Integer.MAX_VALUE, texts.text(i).end() - texts.text(i).start());
     }
     return lengths;
   }

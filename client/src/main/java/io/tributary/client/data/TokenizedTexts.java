@@ -5,6 +5,7 @@ import io.tributary.client.data.cells.Words;
 import io.tributary.client.data.internal.texts.PrefixedTokens;
 import io.tributary.client.data.internal.texts.TextEncoder;
 import io.tributary.client.data.internal.texts.TextRange;
+import io.tributary.client.data.internal.texts.TokenRow;
 import io.tributary.common.job.JobSpec;
 import io.tributary.training.examples.LabelledTexts;
 import io.tributary.training.examples.SingleTexts;
@@ -18,20 +19,20 @@ import java.util.TreeMap;
 
 /** A site's texts as one tokenizer sees them: one row of tokens, and where each text lies in it. */
 public final class TokenizedTexts {
-  private final TextTokens tokens;
+  final TokenRow tokens;
   private final TokenMarks marks;
   private final List<TextRange> texts;
+  private TokenizedTexts prefixed; // guarded by this
 
-  TokenizedTexts(TextTokens tokens, TokenMarks marks, List<TextRange> texts) {
+  TokenizedTexts(TokenRow tokens, TokenMarks marks) {
     this.tokens = tokens;
     this.marks = marks;
-    this.texts = texts;
+    this.texts = tokens.texts();
   }
 
-  static TokenizedTexts of(TextDataset dataset, TextTokenizer tokenizer, long heapBytes) {
-    TextEncoder.Encoded encoded =
-        new TextEncoder(tokenizer, heapBytes).encode(dataset.bytes(), dataset.texts());
-    return new TokenizedTexts(encoded.tokens(), encoded.marks(), encoded.texts());
+  static TokenizedTexts of(TextDataset dataset, TextTokenizer tokenizer) {
+    TokenMarks marks = TokenMarks.of(tokenizer);
+    return new TokenizedTexts(new TextEncoder(dataset.store, tokenizer, marks.end()), marks);
   }
 
   /**
@@ -41,8 +42,12 @@ public final class TokenizedTexts {
     if (job.data().beginToken() == null || marks.prefix().length == 0) {
       return this;
     }
-    PrefixedTokens prefixed = new PrefixedTokens(tokens, texts, marks.prefix());
-    return new TokenizedTexts(prefixed, marks, prefixed.texts());
+    synchronized (this) {
+      if (prefixed == null) {
+        prefixed = new TokenizedTexts(new PrefixedTokens(tokens, marks.prefix()), marks);
+      }
+      return prefixed;
+    }
   }
 
   /** All tokens, in order, with what parts the texts between them. */

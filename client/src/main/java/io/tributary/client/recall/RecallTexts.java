@@ -27,7 +27,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
-import java.util.function.IntBinaryOperator;
+import java.util.function.LongBinaryOperator;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -169,7 +169,7 @@ public final class RecallTexts {
   private static void cut(
       JobSpec job,
       SiteData data,
-      IntBinaryOperator heldOutWithin,
+      LongBinaryOperator heldOutWithin,
       List<Piece> training,
       List<Piece> validation) {
     Require.that(
@@ -180,10 +180,10 @@ public final class RecallTexts {
     SingleTexts texts = all.single(job);
     for (int text = 0; text < all.count(); text++) {
       SingleTexts.Text place = texts.text(text);
-      for (int start = place.start(); start < place.end(); ) {
-        int end = Math.min(place.end(), start + model.contextLength() + 1);
-        boolean heldOut = heldOutWithin.applyAsInt(start, start + 1) > 0;
-        while (heldOutWithin.applyAsInt(start, end) != (heldOut ? end - start : 0)) {
+      for (long start = place.start(); start < place.end(); ) {
+        long end = Math.min(place.end(), start + model.contextLength() + 1);
+        boolean heldOut = heldOutWithin.applyAsLong(start, start + 1) > 0;
+        while (heldOutWithin.applyAsLong(start, end) != (heldOut ? end - start : 0)) {
           end--;
         }
         if (end - start > 1) {
@@ -194,7 +194,7 @@ public final class RecallTexts {
     }
   }
 
-  private static Piece window(int text, TextTokens tokens, int start, int end) {
+  private static Piece window(int text, TextTokens tokens, long start, long end) {
     return new Piece(text, batch -> batch.setWindow(0, tokens.window(start, end)));
   }
 

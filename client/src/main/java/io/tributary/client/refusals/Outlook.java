@@ -9,6 +9,9 @@ import org.jspecify.annotations.Nullable;
 public enum Outlook {
   /** The data is still being read, so the job can be answered soon. */
   READING,
+  /** The texts are being tokenized for this job, which is part of its first task. */
+  PREPARING,
+
   /** The trouble says nothing about the job: a trainer has crashed or is busy. */
   PASSING,
   /** The site's set-up or its kind of data rules the job out, whatever its records hold. */

@@ -1,38 +1,38 @@
 package io.tributary.client.targets;
 
 import io.tributary.client.data.AnnotatedText;
-import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.TextDataset;
+import io.tributary.client.data.internal.texts.StoredTexts;
+import io.tributary.client.data.internal.texts.TextStore;
 import io.tributary.common.config.Checks;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.Architecture;
 import io.tributary.common.model.BaseFiles;
-import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.Span;
+import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.runtime.Derived;
 import io.tributary.training.engine.TokenBatch;
+import io.tributary.training.examples.EncodedRecords;
 import io.tributary.training.examples.EncodedText;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.Examples;
 import io.tributary.training.examples.HeldOutSplit;
+import io.tributary.training.examples.PackedInts;
 import io.tributary.training.examples.RecordExamples;
 import io.tributary.training.examples.TaggedText;
 import io.tributary.training.examples.TextInput;
 import io.tributary.training.examples.TextWords;
 import io.tributary.training.examples.WholeText;
 import io.tributary.training.examples.WordTags;
-import io.tributary.training.pretrained.BaseTokenizers;
 import io.tributary.training.tokens.ByteTokenizer;
 import io.tributary.training.tokens.HuggingFaceTextTokenizer;
 import io.tributary.training.tokens.TextTokenizer;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
-import java.util.WeakHashMap;
-import java.util.function.ObjIntConsumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
@@ -44,40 +44,52 @@ import org.slf4j.LoggerFactory;
 public final class TargetTexts implements RecordExamples {
   private static final Logger LOG = LoggerFactory.getLogger(TargetTexts.class);
 
-  /** Heap for a token: its id, its type or target, and the overlap of windows. */
-  private static final int TOKEN_BYTES = 10;
+  private static final Derived<TargetTexts> KEPT = new Derived<>();
 
-  /** Of the newest job on each data set, for as long as that is in use. */
-  private static final Map<TextDataset, TargetTexts> KEPT =
-      Collections.synchronizedMap(new WeakHashMap<>());
+  private static final Target.Unfit LACKS_TAG =
+      TargetReader.unfit(
+          "have entities for which the job's data.classes lack a tag: it must have B- and I- of each type");
 
-  private final List<Object> key;
   private final HeadRules head;
   private final TargetReader reader;
-  private final List<Optional<EncodedText>> texts = new ArrayList<>();
+  private final EncodedRecords texts;
+  private final int[] windows;
   private final Misfits misfits = new Misfits("texts");
   private final Set<String> absent;
   private int truncated;
   private int misaligned;
 
-  private TargetTexts(List<Object> key, JobSpec job, TextDataset dataset, TextTokenizer tokenizer) {
-    this.key = key;
+  private TargetTexts(JobSpec job, TextStore dataset, TextTokenizer tokenizer) {
+    TextModelConfig model = job.model().textConfig();
+    if (!(tokenizer instanceof ByteTokenizer) && Architecture.of(model).isEmpty()) {
+      Checks.atLeast("model.vocabulary-size", model.vocabularySize(), tokenizer.vocabularySize());
+    }
     this.head = job.model().head();
     this.reader = TargetReader.of(job);
     this.absent = new LinkedHashSet<>(reader.names());
     TextInput.Encoder encoder =
         new TextInput.Encoder(
             tokenizer, job.model().textConfig().contextLength(), head.pairs() != null);
-    long room = DataLimits.standard().heapBytes() / 3 / TOKEN_BYTES;
-    for (int i = 0; i < dataset.textCount(); i++) {
-      Optional<EncodedText> text =
-          encode(encoder, dataset.annotated(i)).filter(any -> any.windows() > 0);
-      texts.add(text);
-      room -= text.map(any -> any.tokens().count()).orElse(0L);
-      if (room < 0) {
-        throw new IllegalArgumentException(
-            "the data has more tokens than fit into a third of the heap: raise -Xmx by TRIBUTARY_JAVA_OPTS, or name less data");
+    this.texts = dataset.encodeEach("targets " + tokenizer.digest(), text -> encode(encoder, text));
+    this.windows = new int[texts.count()];
+    for (int i = 0; i < windows.length; i++) {
+      List<int[]> parts = PackedInts.split(texts.get(i));
+      if (parts.isEmpty()) {
+        noteUnusable(read(dataset.annotated(i)));
+        continue;
       }
+      windows[i] = parts.get(0)[0];
+      truncated += parts.get(0)[1];
+      misaligned += parts.get(0)[2];
+      IntStream.of(parts.get(1)).mapToObj(reader.names()::get).forEach(absent::remove);
+    }
+  }
+
+  private void noteUnusable(Target target) {
+    if (target instanceof Target.Unfit unfit) {
+      misfits.add(unfit);
+    } else if (target instanceof Target.Entities) {
+      misfits.add(LACKS_TAG);
     }
   }
 
@@ -85,99 +97,107 @@ public final class TargetTexts implements RecordExamples {
    * Encodes the texts, unless an earlier task has. Until the base model has come, bytes stand in
    * for its tokens.
    *
-   * @throws IllegalArgumentException if the context or the heap has no room for them
+   * @throws IllegalArgumentException if the context has no room for them
    */
   public static TargetTexts of(JobSpec job, TextDataset dataset) {
-    BaseModel base = job.model().base();
-    boolean arrived = BaseFiles.find(base).isPresent();
-    List<Object> key = List.of(job.model(), job.data(), arrived);
-    TargetTexts known = KEPT.get(dataset);
-    if (known == null || !known.key.equals(key)) {
-      known =
-          arrived
-              ? BaseTokenizers.with(
-                  base, tokenizer -> new TargetTexts(key, job, dataset, tokenizer))
-              : new TargetTexts(key, job, dataset, new ByteTokenizer());
-      KEPT.put(dataset, known);
-      if (arrived) {
-        known.warnings().forEach(warning -> LOG.warn("job={} {}", job.name(), warning));
-      }
-    }
+    boolean arrived = BaseFiles.find(job.model().base()).isPresent();
+    TextStore store = StoredTexts.of(dataset);
+    TargetTexts known =
+        KEPT.get(
+            dataset,
+            List.of(job.model(), job.data(), arrived),
+            () -> {
+              if (!arrived) {
+                return new TargetTexts(job, store, new ByteTokenizer());
+              }
+              TargetTexts made =
+                  store.withTokenizerOf(
+                      job.model().textConfig(),
+                      tokenizer -> new TargetTexts(job, store, tokenizer));
+              made.warnings().forEach(warning -> LOG.warn("job={} {}", job.name(), warning));
+              return made;
+            });
+    known.texts.save();
     return known;
   }
 
-  private Optional<EncodedText> encode(TextInput.Encoder encoder, AnnotatedText text) {
-    Target target =
-        text.text().length() > HuggingFaceTextTokenizer.MAX_TEXT
-            ? TargetReader.unfit(
-                "have more than " + HuggingFaceTextTokenizer.MAX_TEXT + " characters: shorten them")
-            : reader.read(text);
-    if (target instanceof Target.Entities entities) {
-      return tagged(encoder, text, entities.spans());
-    } else if (target instanceof Target.Value value) {
-      return Optional.of(
-          WholeText.ofNumber(
-              input(encoder, text), (float) ((value.number() - head.centre()) / head.spread())));
-    } else if (target instanceof Target.Classes classes) {
-      int[] labels = classes.indices().stream().mapToInt(index -> index).toArray();
-      IntStream.of(labels).mapToObj(reader.names()::get).forEach(absent::remove);
-      TextInput input = input(encoder, text);
-      return Optional.of(
-          head.realTargets()
-              ? WholeText.ofLabels(input, labels, head.classes())
-              : WholeText.ofClass(input, labels[0]));
-    } else if (target instanceof Target.Unfit unfit) {
-      misfits.add(unfit);
-    }
-    return Optional.empty();
+  private Target read(AnnotatedText text) {
+    return text.text().length() > HuggingFaceTextTokenizer.MAX_TEXT
+        ? TargetReader.unfit(
+            "have more than " + HuggingFaceTextTokenizer.MAX_TEXT + " characters: shorten them")
+        : reader.read(text);
   }
 
-  private TextInput input(TextInput.Encoder encoder, AnnotatedText text) {
+  /** Returns a text's counts, its classes and its tokens; nothing if it is unusable. */
+  private int[] encode(TextInput.Encoder encoder, AnnotatedText text) {
+    Target target = read(text);
+    if (target instanceof Target.Entities entities) {
+      return tagged(encoder, text, entities.spans());
+    } else if (target instanceof Target.Unfit || target instanceof Target.Missing) {
+      return new int[0];
+    }
     TextInput input =
         head.pairs() == null
             ? encoder.single(text.text())
             : encoder.pair(text.first(), text.second());
-    truncated += input.truncated() ? 1 : 0;
-    return input;
+    int[] labels =
+        target instanceof Target.Classes classes
+            ? classes.indices().stream().mapToInt(index -> index).toArray()
+            : new int[0];
+    WholeText whole =
+        target instanceof Target.Value value
+            ? WholeText.ofNumber(input, (float) ((value.number() - head.centre()) / head.spread()))
+            : head.realTargets()
+                ? WholeText.ofLabels(input, labels, head.classes())
+                : WholeText.ofClass(input, labels[0]);
+    return PackedInts.join(
+        new int[] {whole.windows(), input.truncated() ? 1 : 0, 0}, labels, whole.pack());
   }
 
-  private Optional<EncodedText> tagged(
-      TextInput.Encoder encoder, AnnotatedText text, List<Span> entities) {
+  private int[] tagged(TextInput.Encoder encoder, AnnotatedText text, List<Span> entities) {
     TextWords words = new TextWords(encoder, text.text(), text.words());
     WordTags tags = new WordTags(words.words(), entities, reader.tags());
     if (!tags.isComplete()) {
-      misfits.add(
-          TargetReader.unfit(
-              "have entities for which the job's data.classes lack a tag: it must have B- and I- of each type"));
-      return Optional.empty();
+      return new int[0];
     }
-    misaligned += tags.misaligned();
-    entities.forEach(entity -> absent.remove(entity.label()));
-    return Optional.of(new TaggedText(encoder, words, tags.indices(), reader.tags()));
+    TaggedText tagged = new TaggedText(encoder, words, tags.indices(), reader.tags());
+    return PackedInts.join(
+        new int[] {tagged.windows(), 0, tags.misaligned()},
+        entities.stream().map(Span::label).distinct().mapToInt(reader.names()::indexOf).toArray(),
+        tagged.pack());
+  }
+
+  private EncodedText text(int index) {
+    int[] packed = PackedInts.split(texts.get(index)).get(2);
+    return head.perToken() ? new TaggedText(packed, reader.tags()) : WholeText.unpack(packed);
   }
 
   /** Splits the texts that fit. All windows of a text are on one side. */
   public ExampleSource examples(JobSpec job) {
-    List<EncodedText> all = texts.stream().flatMap(Optional::stream).toList();
-    Checks.atLeast("the number of labelled texts", all.size(), 2);
+    int[] all = IntStream.range(0, windows.length).filter(this::isUsable).toArray();
+    Checks.atLeast("the number of labelled texts", all.length, 2);
     HeldOutSplit split =
         new HeldOutSplit(
-            all.size(), i -> all.get(i).tokens(), job.data().heldOutShare(), job.seed());
+            all.length, i -> text(all[i]).tokens(), job.data().heldOutShare(), job.seed());
     return new ExampleSource.Of(
         job.model().textConfig().contextLength(),
         windows(all, split.training(), true),
         windows(all, split.heldOut(), false),
-        IntStream.of(split.heldOut()).mapToLong(i -> all.get(i).targets()).sum());
+        IntStream.of(split.heldOut()).mapToLong(i -> text(all[i]).targets()).sum());
   }
 
-  private static Examples windows(List<EncodedText> all, int[] chosen, boolean training) {
-    List<ObjIntConsumer<TokenBatch>> windows = new ArrayList<>();
-    for (int index : chosen) {
-      EncodedText text = all.get(index);
-      IntStream.range(0, text.windows())
-          .forEach(at -> windows.add((batch, row) -> text.fill(at, training, batch, row)));
+  private Examples windows(int[] all, int[] chosen, boolean training) {
+    int[] firsts = new int[chosen.length + 1];
+    for (int i = 0; i < chosen.length; i++) {
+      firsts[i + 1] = firsts[i] + windows[all[chosen[i]]];
     }
-    return Examples.of(windows.size(), (at, batch, row) -> windows.get(at).accept(batch, row));
+    return Examples.of(
+        firsts[chosen.length],
+        (at, batch, row) -> {
+          int found = Arrays.binarySearch(firsts, at);
+          int place = found >= 0 ? found : -found - 2;
+          text(all[chosen[place]]).fill(at - firsts[place], training, batch, row);
+        });
   }
 
   /** The others. */
@@ -197,8 +217,7 @@ public final class TargetTexts implements RecordExamples {
 
   /** What the site's owner should know of its entities. */
   public List<String> warnings() {
-    long windowed =
-        texts.stream().flatMap(Optional::stream).filter(text -> text.windows() > 1).count();
+    long windowed = IntStream.of(windows).filter(count -> count > 1).count();
     List<String> warnings = new ArrayList<>();
     if (windowed > 0) {
       warnings.add(
@@ -215,7 +234,7 @@ public final class TargetTexts implements RecordExamples {
 
   @Override
   public boolean isUsable(int index) {
-    return index < texts.size() && texts.get(index).isPresent();
+    return index < windows.length && windows[index] > 0;
   }
 
   @Override
@@ -224,7 +243,7 @@ public final class TargetTexts implements RecordExamples {
     if (!isUsable(index)) {
       return;
     }
-    EncodedText text = texts.get(index).orElseThrow();
+    EncodedText text = text(index);
     int first = whole ? 0 : random.nextInt(text.windows());
     for (int window = first; window < (whole ? text.windows() : first + 1); window++) {
       batch.clear();

@@ -7,6 +7,7 @@ import io.tributary.client.data.TableColumns;
 import io.tributary.client.data.internal.images.StoredImage;
 import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.internal.data.Datasets;
+import io.tributary.client.train.internal.data.Preparations;
 import io.tributary.client.train.internal.data.Split;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.analysis.SumsRefusedException;
@@ -20,6 +21,7 @@ import io.tributary.common.model.Feature;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.spill.WorkScope;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.training.Evaluation;
 import io.tributary.training.TrainingDivergedException;
@@ -39,6 +41,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
 import java.util.stream.LongStream;
@@ -74,6 +77,7 @@ public final class ModelTrainer implements LocalTrainer {
   private volatile List<SiteData> data; // several sites' only where a federation is compared
 
   private final LastAccuracy lastAccuracy = new LastAccuracy();
+  private final Preparations preparations = new Preparations(); // guarded by this
   private boolean oneClass = true;
 
   // Guarded by this: changed data that is not yet in use, and jobs that it cannot serve.
@@ -167,6 +171,10 @@ public final class ModelTrainer implements LocalTrainer {
   }
 
   private void refreshFor(JobSpec job) {
+    preparations.requireNotRunning(job);
+    if (begun.contains(job) && preparations.isAwaited(job)) {
+      return; // or data that keeps changing would never be ready
+    }
     if (watch == null || begun.contains(job)) {
       lookForChanges();
     } else {
@@ -187,6 +195,7 @@ public final class ModelTrainer implements LocalTrainer {
   /** Of the newest data; a task at hand keeps the data that it was planned with. */
   @Override
   public synchronized SiteCheck check(JobSpec job, Consumer<LocalPlan> policy) {
+    preparations.requireNotRunning(job);
     requireCurrent();
     List<SiteData> newest = candidate == null ? data : candidate;
     SiteCheck table = Datasets.atSite(job, newest.get(0), oneClass).checkColumns().orElse(null);
@@ -203,7 +212,16 @@ public final class ModelTrainer implements LocalTrainer {
     refreshFor(job);
     noteBegun(job);
     SiteData site = (candidate == null ? data : candidate).get(0);
-    return Datasets.atSite(job, site, oneClass).privateData(engine);
+    preparations.require(job, site);
+    PrivateData records = Datasets.atSite(job, site, oneClass).privateData(engine);
+    return new PrivateData(
+        records.records(),
+        records.missingColumns(),
+        records.findings(),
+        (weights, work) -> {
+          worksOn(job, List.of(site));
+          records.model().with(weights, work);
+        });
   }
 
   /** The newest data that could be read; a task at hand keeps its own. */
@@ -271,7 +289,7 @@ public final class ModelTrainer implements LocalTrainer {
       LOG.info("the data has changed: from now on {} training examples", plan.exampleCount());
       return plan;
     } catch (TaskRefusedException e) {
-      if (!begun.contains(job)) {
+      if (!begun.contains(job) || Outlook.PREPARING.isThatOf(e)) {
         throw e;
       }
       return planWithOld(job, e);
@@ -307,10 +325,24 @@ public final class ModelTrainer implements LocalTrainer {
   }
 
   private LocalPlan plan(JobSpec job, List<SiteData> sites) {
+    if (sites.size() == 1) {
+      preparations.require(job, sites.get(0));
+    }
     return split(job, sites).plan(job);
   }
 
+  private static void worksOn(JobSpec job, List<SiteData> sites) {
+    if (sites.size() == 1) {
+      AtomicReference<String> digest = new AtomicReference<>();
+      WorkScope.worksOn(
+          () ->
+              digest.updateAndGet(
+                  known -> known != null ? known : Datasets.of(job, sites.get(0)).digest()));
+    }
+  }
+
   private Split split(JobSpec job, List<SiteData> sites) {
+    worksOn(job, sites);
     return Split.pooled(
         sites.stream().map(site -> Datasets.atSite(job, site, oneClass).split()).toList());
   }
@@ -338,7 +370,9 @@ public final class ModelTrainer implements LocalTrainer {
   public LocalUpdate train(TrainingTask task, TaskControl control) {
     JobSpec job = task.job();
     Map<String, Double> metrics = new LinkedHashMap<>();
-    if (job.trainingMetrics().contains(JobSpec.HELD_OUT_ACCURACY)) {
+    // A pass over a large validation set would take longer than a short round.
+    boolean scored = !TunedDefaults.spreadsPasses(job) || job.evaluates(task.round() - 1);
+    if (scored && job.trainingMetrics().contains(JobSpec.HELD_OUT_ACCURACY)) {
       // How the round's model does here, before this site trains it further. The task counts steps.
       metrics.put(
           JobSpec.HELD_OUT_ACCURACY,

@@ -217,7 +217,10 @@ public final class FineTuningDefaults {
     if (noisy) {
       fill("rounds", 10, "default under DP-SGD");
     }
-    fill("rounds", writes ? 5 : model.head().perToken() ? 8 : 3, USUAL);
+    fill(
+        "rounds",
+        writes ? 5 : model.head().perToken() ? 8 : 3,
+        USUAL + "; large sites get more and shorter ones");
     if (!has("round.cohort")) {
       int min =
           Math.max(

@@ -106,6 +106,19 @@ public record Submission(
     return new Submission(all.get(0), all, openKeys, stated);
   }
 
+  /** Returns it with the rounds that the sites' sizes have called for, if they were open. */
+  public Submission withRounds(int rounds) {
+    List<JobSpec> all =
+        choices().stream()
+            .map(
+                each ->
+                    stated.filter(keys -> FittedRounds.applies(keys, each)).isPresent()
+                        ? FittedRounds.withRounds(each, rounds)
+                        : each)
+            .toList();
+    return new Submission(all.get(0), all, openKeys, stated);
+  }
+
   /** Returns a job with these numbers, or unchanged if its other keys do not allow them. */
   public static JobSpec withCohort(JobSpec job, int cohort, int quorum) {
     try {

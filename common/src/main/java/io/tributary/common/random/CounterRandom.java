@@ -64,6 +64,16 @@ public final class CounterRandom implements RandomGenerator {
     return hash;
   }
 
+  /** Returns how many words were drawn. */
+  public long position() {
+    return counter;
+  }
+
+  /** Goes on from a {@link #position}, where only uniform values are drawn. */
+  public void seek(long position) {
+    counter = position;
+  }
+
   /** The next 64 uniform bits. */
   @Override
   public long nextLong() {

@@ -2,6 +2,8 @@ package io.tributary.coordinator.job;
 
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.UnweightedMean;
+import io.tributary.common.base.FittedRounds;
+import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.head.HeadSolver;
@@ -18,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +38,7 @@ public final class DataCoverage {
   private final Map<String, BitSet> trainedIn = new TreeMap<>(); // rounds, from 0
   private final Set<String> seen = new HashSet<>();
   private final Set<String> inHead = new HashSet<>();
+  private final LateSites late = new LateSites();
   private int rounds;
 
   public DataCoverage(JobSpec job) {
@@ -49,6 +53,7 @@ public final class DataCoverage {
 
   /** Takes the job's next record. */
   public void add(RoundRecord record) {
+    late.add(record);
     if (record.heldOut() != null) {
       record.heldOut().sites().forEach(site -> seen.add(site.site()));
     }
@@ -102,9 +107,32 @@ public final class DataCoverage {
                         : ""));
   }
 
+  /** Warns of open rounds that could not be fitted to the largest site. */
+  public Optional<String> longRounds(Supplier<Optional<StatedJob>> stated) {
+    long largest =
+        Math.max(
+            sizes.values().stream().mapToLong(size -> size).max().orElse(0),
+            job.model().base() == null || job.model().textConfig().head().perToken()
+                ? 0
+                : (long) (late.largestValidationSet() * (1 / job.data().heldOutShare() - 1)));
+    if (!TunedDefaults.followsData(job)
+        || FittedRounds.rounded(largest) == 0
+        || perRound(largest) <= 2L * FittedRounds.STEPS * job.local().batchSize()
+        || stated.get().filter(keys -> FittedRounds.applies(keys, job)).isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "The rounds are long, because the largest site did not tell its size before the start, or a site's policy allows no more rounds. See Large sites in docs/how-to/fine-tuning.md.");
+  }
+
   /** Whether a note on a job is one of {@link #planned}, which inform and do not warn. */
   public static boolean isPlan(String note) {
-    return Stream.of("The job makes ", "The job reads ", "In each of its rounds", "Over all rounds")
+    return Stream.of(
+            Forecast.BEGINNING,
+            "The job makes ",
+            "The job reads ",
+            "In each of its rounds",
+            "Over all rounds")
         .anyMatch(note::startsWith);
   }
 
@@ -170,8 +198,9 @@ public final class DataCoverage {
   /** Says what the rounds so far have not read, and which sites did not count in full. */
   public List<String> shortfalls() {
     List<String> lines = new ArrayList<>(unsolved.stream().toList());
+    late.loss(Exchanges.areAllOf(job) ? Map.of() : sizes).ifPresent(lines::add);
     if (!applies() || trainedIn.isEmpty()) {
-      return cutWeights().stream().toList();
+      return Stream.concat(lines.stream(), cutWeights().stream()).toList();
     }
     double unread =
         sizes.keySet().stream()

@@ -40,15 +40,17 @@ record JobContext(
     CrashPoint crash,
     ActivityMeter activity,
     ProgressWatch progress,
+    Forecast forecast,
     Optional<JobMasks> masks,
     boolean takesTickets,
     List<String> statedTimes) {
 
-  private static final int DEFAULT_ATTEMPTS = RoundRules.builder().cohort(1).build().maxAttempts();
+  private static final RoundRules DEFAULTS = RoundRules.builder().cohort(1).build();
+  private static final long MAX_GRACE_MILLIS = 600_000;
 
   /** Whether a lost site never uses up the last attempt. A job's own bound holds regardless. */
   boolean outlastsLostSites() {
-    return gateway.waitsForSites() && spec().round().maxAttempts() == DEFAULT_ATTEMPTS;
+    return gateway.waitsForSites() && spec().round().maxAttempts().equals(DEFAULTS.maxAttempts());
   }
 
   /** Whether a time gives way to slow sites. Simulated sites are late only by design. */
@@ -65,6 +67,21 @@ record JobContext(
             && (stallMillis == null || stallMillis < Overtime.LIMIT_MILLIS)
         ? wanted
         : Overtime.NONE;
+  }
+
+  /**
+   * A large site needs minutes to restart, and has much work saved. So in fine-tuning the default
+   * grace grows to half the time that sites have computed.
+   */
+  long extraGraceMillis() {
+    RoundRules rules = spec().round();
+    return spec().model().base() != null
+            && isFlexible(Timeout.DEADLINE, rules.deadlineMillis())
+            && rules.rejoinGraceMillis().equals(DEFAULTS.rejoinGraceMillis())
+        ? Math.max(
+            0,
+            Math.min(MAX_GRACE_MILLIS, activity.busyMillis(now()) / 2) - rules.rejoinGraceMillis())
+        : 0;
   }
 
   JobSpec spec() {

@@ -142,6 +142,7 @@ public final class JobRunner {
             crash,
             new ActivityMeter(),
             new ProgressWatch(job.spec().round().stallMillis(), timer, gateway::movedBytes),
+            new Forecast(job.spec()),
             masks,
             takesTickets,
             statedTimes);
@@ -343,6 +344,11 @@ public final class JobRunner {
   /** Says which slow sites the job waits for after a default deadline, and for how long. */
   public Optional<String> delay() {
     return open.filter(any -> !isHalted()).flatMap(Phase::delay);
+  }
+
+  /** Says how long the job will take, if it is a long one. */
+  public Optional<String> forecast() {
+    return context.forecast().sentence();
   }
 
   /** Who is absent, and why, for people. */
@@ -641,7 +647,7 @@ public final class JobRunner {
     }
     state = ShownState.TRAINING;
     Optional<Set<SiteName>> chosen = plans.sites(base);
-    RoundPlan plan = plans.round(base.next(), chosen, recovered, connected.size(), absent.size());
+    RoundPlan plan = plans.round(base.next(), chosen, recovered, connected, absent.size());
     open(
         new RoundDriver(
             context, messages, plan, chosen, base, recovered, history, this::roundEnded));

@@ -119,7 +119,7 @@ abstract class Phase {
   final void disconnected(SiteName site) {
     context.activity().stopped(site, context.now());
     context.progress().forget(site);
-    happened(new RoundEvent.SiteDisconnected(context.now(), site));
+    happened(new RoundEvent.SiteDisconnected(context.now(), site, context.extraGraceMillis()));
   }
 
   /** Ends the phase; it reports its end as always. */
@@ -207,6 +207,14 @@ abstract class Phase {
     } else if (progress.getStage() == stage) {
       context.activity().started(site, context.now());
       context.progress().worked(site, progress.getDone(), progress.getTotal());
+      if (model.round() == 0
+          && task.kind() == TaskId.Kind.EVALUATE
+          && context.gateway().waitsForSites()) {
+        context
+            .forecast()
+            .heard(site.value(), progress.getDone(), progress.getTotal(), context.now())
+            .ifPresent(sentence -> LOG.info("job={} {}", context.runId(), sentence));
+      }
       happened(
           new RoundEvent.WorkAdvanced(
               context.now(), site, task.attempt(), progress.getDone(), progress.getTotal()));

@@ -1,6 +1,7 @@
 package io.tributary.coordinator.job;
 
 import io.tributary.common.algorithm.Algorithm;
+import io.tributary.common.base.FittedRounds;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.RoundRules;
@@ -19,6 +20,7 @@ import io.tributary.coordinator.round.SiteState;
 import io.tributary.coordinator.round.SiteTask.Patience;
 import io.tributary.coordinator.round.SiteTasks;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -28,6 +30,8 @@ import org.jspecify.annotations.NullMarked;
 /** Decides how many sites a step or an evaluation asks, and how long it waits for them. */
 @NullMarked
 public final class RoundPlans {
+  private static final int AWAITED_ROUNDS = 12;
+
   private final JobContext context;
   private final RoundHistory history;
   SiteChooser chooser = base -> Optional.empty();
@@ -66,8 +70,9 @@ public final class RoundPlans {
       RoundStep step,
       Optional<Set<SiteName>> chosen,
       Optional<Recovered> recovered,
-      int connected,
+      Set<SiteName> here,
       int absent) {
+    int connected = here.size();
     int asked = Math.max(connected, recovered.map(known -> known.tasks().size()).orElse(0));
     RoundRules stated = withNewSites(asked);
     RoundRules rules =
@@ -107,6 +112,9 @@ public final class RoundPlans {
     Pace pace = context.pace();
     long gatherMillis =
         absent > 0 && connected + absent >= rules.selectedSites() ? 0 : pace.gatherMillis();
+    if (lacksMostData(here)) {
+      gatherMillis = rules.startWaitMillis();
+    }
     return new RoundPlan(
         step.sequence(),
         context.spec().seed(),
@@ -127,6 +135,33 @@ public final class RoundPlans {
         /* asksLostSitesAgain= */ step.isExchange(),
         overtime,
         /* resumable= */ context.gateway().waitsForSites());
+  }
+
+  /**
+   * Without the large sites, short rounds would race by on the small ones. So each waits, until
+   * those sites have missed a dozen.
+   */
+  private boolean lacksMostData(Set<SiteName> present) {
+    if (!FittedRounds.isFitted(context.spec())
+        || !context.isFlexible(Timeout.DEADLINE, context.spec().round().deadlineMillis())) {
+      return false;
+    }
+    List<RoundRecord> recent = history.recent();
+    Map<String, Long> weights = new HashMap<>();
+    recent.stream()
+        .skip(Math.max(0, recent.size() - AWAITED_ROUNDS))
+        .filter(record -> record.round() > 0)
+        .flatMap(record -> record.sites().stream())
+        .filter(site -> site.weight() != null)
+        .forEach(site -> weights.put(site.site(), site.weight()));
+    return weights.entrySet().stream()
+            .mapToLong(
+                site ->
+                    present.contains(new SiteName(site.getKey()))
+                        ? site.getValue()
+                        : -site.getValue())
+            .sum()
+        < 0;
   }
 
   private Set<SiteName> stillWorking(RoundStep step) {

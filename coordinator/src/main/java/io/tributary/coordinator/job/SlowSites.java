@@ -6,7 +6,6 @@ import io.tributary.common.time.Timeout;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.round.Attendance;
-import io.tributary.coordinator.round.Overtime;
 import io.tributary.coordinator.round.SiteState;
 import io.tributary.coordinator.round.SiteTasks;
 import java.util.Map;
@@ -38,8 +37,8 @@ final class SlowSites {
                     : outlook(context.progress(), site, state, bytes));
           }
         });
-    return "waits for %s. The default deadline has passed, but a needed site has up to %s days while it makes progress"
-        .formatted(Attendance.listed(sites), Overtime.LIMIT_DAYS);
+    return "waits for %s. The default deadline has passed, but a site is awaited while it makes progress. To go on without it, eject it"
+        .formatted(Attendance.listed(sites));
   }
 
   private static String outlook(

@@ -115,7 +115,7 @@ public final class EvaluationMachine {
     } else if (event instanceof RoundEvent.SiteDisconnected gone) {
       SiteTask task = tasks.get(gone.site());
       if (task != null && task.isAtWork()) {
-        tasks = tasks.with(gone.site(), task.lostAt(event.nowMillis()));
+        tasks = tasks.with(gone.site(), task.lostAt(event.nowMillis() + gone.extraGraceMillis()));
       }
     } else if (event instanceof EvaluationEvent.OfTask taskEvent) {
       SiteTask task = tasks.get(taskEvent.site());
@@ -141,7 +141,7 @@ public final class EvaluationMachine {
     }
     long elapsedMillis = now - state.startedMillis();
     boolean pastDeadline = elapsedMillis >= plan.deadlineMillis();
-    if (pastDeadline && !plan.overtime().until(neededReports(tasks)).goesOn(tasks, elapsedMillis)) {
+    if (pastDeadline && !plan.overtime().goesOn(tasks, elapsedMillis)) {
       return finish(
           plan.overtime().passed("evaluation deadline", plan.deadlineMillis(), elapsedMillis),
           Outcome.LATE,
@@ -249,7 +249,9 @@ public final class EvaluationMachine {
     if (state instanceof Evaluating evaluating) {
       long deadline =
           evaluating.startedMillis()
-              + (evaluating.inOvertime() ? Overtime.LIMIT_MILLIS : plan.deadlineMillis());
+              + (evaluating.inOvertime()
+                  ? Overtime.limitMillis(evaluating.tasks())
+                  : plan.deadlineMillis());
       if (evaluating.enoughMillis().isPresent()) {
         deadline = Math.min(deadline, patienceEnds(evaluating));
       }

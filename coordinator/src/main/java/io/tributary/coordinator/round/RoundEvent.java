@@ -32,7 +32,12 @@ public sealed interface RoundEvent {
   record SiteConnected(long nowMillis, SiteName site) implements RoundEvent, EvaluationEvent {}
 
   /** A site's connection is gone. */
-  record SiteDisconnected(long nowMillis, SiteName site) implements RoundEvent, EvaluationEvent {}
+  record SiteDisconnected(long nowMillis, SiteName site, long extraGraceMillis)
+      implements RoundEvent, EvaluationEvent {
+    public SiteDisconnected(long nowMillis, SiteName site) {
+      this(nowMillis, site, 0);
+    }
+  }
 
   /** The site takes the task. */
   record TaskAccepted(long nowMillis, SiteName site, int attempt)

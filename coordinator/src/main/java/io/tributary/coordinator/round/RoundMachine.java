@@ -53,7 +53,7 @@ import java.util.stream.Collectors;
  * any other but Committed, Aborted(last) ──Stopped──► Aborted(last)
  * </pre>
  *
- * <p>A default deadline gives way to sites that the round needs: see {@link Overtime}.
+ * <p>A default deadline gives way to sites that make progress: see {@link Overtime}.
  *
  * <p>What must outlive a crash is a {@link RoundEffect.Persist} and comes before what it allows:
  * the attempt and each replacement before its offers, a refusal before its answer, the settled
@@ -333,7 +333,10 @@ public final class RoundMachine {
     } else if (event instanceof RoundEvent.SiteDisconnected disconnected) {
       SiteTask task = tasks.get(disconnected.site());
       if (task != null && task.isAtWork()) {
-        tasks = tasks.with(disconnected.site(), task.lostAt(event.nowMillis()));
+        tasks =
+            tasks.with(
+                disconnected.site(),
+                task.lostAt(event.nowMillis() + disconnected.extraGraceMillis()));
       }
     } else if (event instanceof RoundEvent.OfTask taskEvent) {
       SiteTask task = tasks.get(taskEvent.site());
@@ -408,10 +411,7 @@ public final class RoundMachine {
     int durable = tasks.results();
     long elapsedMillis = now - found.startedMillis();
     boolean pastDeadline = elapsedMillis >= plan.deadlineMillis();
-    boolean inOvertime =
-        pastDeadline
-            && plan.overtime().goesOn(tasks, elapsedMillis)
-            && (found.inOvertime() || !triesOthers(roster, tasks));
+    boolean inOvertime = pastDeadline && plan.overtime().goesOn(tasks, elapsedMillis);
     boolean overdue = pastDeadline && !inOvertime;
     Roster next = roster;
     String closing;
@@ -460,16 +460,6 @@ public final class RoundMachine {
   private String arrived(int updates) {
     return (updates == 0 ? "no update" : updates + " of " + plan.cohort() + " updates")
         + " had arrived";
-  }
-
-  /**
-   * Whether a further attempt is better than overtime: some site has shown that the deadline can be
-   * met, and enough others are free.
-   */
-  private boolean triesOthers(Roster roster, SiteTasks tasks) {
-    return tasks.results() > 0
-        && !isLast(roster, tasks)
-        && tasks.results() + spareSites(roster, tasks) >= plan.overtime().neededResults();
   }
 
   /** Whether the round would fall short if it gave up one more task. */
@@ -575,7 +565,9 @@ public final class RoundMachine {
     if (state instanceof Collecting collecting) {
       long deadline =
           collecting.startedMillis()
-              + (collecting.inOvertime() ? Overtime.LIMIT_MILLIS : plan.deadlineMillis());
+              + (collecting.inOvertime()
+                  ? Overtime.limitMillis(collecting.tasks())
+                  : plan.deadlineMillis());
       return OptionalLong.of(collecting.tasks().nextLookMillis(deadline, plan.rejoinGraceMillis()));
     }
     if (state instanceof RoundState.Opening opening) {

@@ -1,7 +1,9 @@
 package io.tributary.simulation.run;
 
+import io.tributary.client.train.internal.data.Datasets;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.analysis.methods.AnalysisState;
+import io.tributary.common.base.FittedRounds;
 import io.tributary.common.base.JobMethod;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
@@ -189,11 +191,15 @@ public final class ScenarioRun {
             scenario.rounds,
             scenario.cohort,
             scenario.quorum);
+    SimulatedData dealt = rows == null ? data.runningText() : rows;
+    if (scenario.rounds == null && FittedRounds.applies(written.orElseThrow(), fitted)) {
+      fitted = withFittedRounds(fitted, dealt, out);
+    }
     return new SimulationOptions(
         scenario.functions == null
             ? fitted
             : scenario.functions.into(fitted, written.orElseThrow()),
-        rows == null ? data.runningText() : rows,
+        dealt,
         data.name(rows == null),
         sites,
         partition,
@@ -208,6 +214,22 @@ public final class ScenarioRun {
         false,
         scenario.precision,
         scenario.functions);
+  }
+
+  /** A run that has begun keeps its rounds, also one of an earlier release. */
+  private JobSpec withFittedRounds(JobSpec job, SimulatedData dealt, Path out) {
+    Optional<Submission> begun =
+        BegunJobs.like(written.orElseThrow(), () -> JobReader.of(out.resolve("coordinator")));
+    if (begun.isPresent()) {
+      return FittedRounds.withRounds(job, begun.get().job().rounds());
+    }
+    long largest =
+        dealt.deal(job, data.partition(), data.sites(), scenario.threads).entrySet().stream()
+            .filter(site -> job.sites() == null || job.sites().contains(site.getKey().value()))
+            .mapToLong(site -> Datasets.of(job, site.getValue().data().get()).roughExamples())
+            .max()
+            .orElse(0);
+    return FittedRounds.of(job, FittedRounds.rounded(largest));
   }
 
   private RunOutcome simulate(

@@ -3,6 +3,7 @@ package io.tributary.simulation.virtual;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TextDataset;
 import io.tributary.client.data.TextDatasets;
+import io.tributary.client.data.internal.texts.StoredTexts;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.internal.data.Datasets;
 import io.tributary.common.base.StatedJob;
@@ -15,7 +16,6 @@ import io.tributary.training.jobs.JobOutline;
 import io.tributary.training.pretrained.Checkpoint;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
@@ -70,10 +70,18 @@ public final class FittedContext {
    */
   private static JobSpec lengthened(JobSpec job, TextRecords texts, int workers) {
     int max = Math.min(MAX_TOKENS, positions(job.model().base()));
-    if (length(job) >= max) {
+    boolean runningText =
+        job.model().textConfig().head().languageModel()
+            && texts.parts().values().stream()
+                .noneMatch(part -> StoredTexts.of(part).holdsConversations());
+    if (length(job) >= max || runningText) {
       return job;
     }
-    SiteData longest = longest(TextDatasets.concat(texts.parts().values()));
+    SiteData longest =
+        SiteData.of(
+            longest(
+                TextDatasets.concat(
+                    texts.parts().values().stream().map(FittedContext::longest).toList())));
     JobSpec fitted = job;
     while (length(fitted) < max && cuts(fitted, longest)) {
       JobSpec longer = withLength(job, Math.min(max, 2 * length(fitted)));
@@ -102,18 +110,17 @@ public final class FittedContext {
     }
   }
 
-  private static SiteData longest(TextDataset all) {
-    int[] lengths =
-        IntStream.range(0, all.textCount()).map(i -> all.annotated(i).text().length()).toArray();
+  private static TextDataset longest(TextDataset all) {
+    // Among equally long texts the first ones count.
     int[] chosen =
-        IntStream.range(0, lengths.length)
-            .boxed()
-            .sorted(Comparator.comparingInt(i -> -lengths[i]))
+        IntStream.range(0, all.textCount())
+            .mapToLong(i -> ((long) -all.annotated(i).text().length() << Integer.SIZE) | i)
+            .sorted()
             .limit(MEASURED)
-            .mapToInt(i -> i)
+            .mapToInt(key -> (int) key)
             .sorted()
             .toArray();
-    return SiteData.of(TextDatasets.select(all, chosen));
+    return TextDatasets.select(all, chosen);
   }
 
   private static int positions(BaseModel base) {

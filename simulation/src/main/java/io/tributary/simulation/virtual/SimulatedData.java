@@ -120,7 +120,11 @@ public interface SimulatedData {
   }
 
   /** Texts, dealt by paragraphs or whole. */
-  record Texts(List<SourceText> texts) implements SimulatedData {
+  record Texts(List<SourceText> texts, LastDeal last) implements SimulatedData {
+    public Texts(List<SourceText> texts) {
+      this(texts, new LastDeal());
+    }
+
     /** Checks their size. */
     public Texts {
       texts = SourceText.checked(texts, Runtime.getRuntime().maxMemory());
@@ -129,11 +133,17 @@ public interface SimulatedData {
     @Override
     public SortedMap<SiteName, Site> deal(
         JobSpec job, Partition partition, int sites, int threads) {
-      SortedMap<SiteName, Site> dealt = new TreeMap<>();
-      partition
-          .deal(texts, sites, job.seed())
-          .forEach((name, text) -> dealt.put(name, site(job, text)));
-      return dealt;
+      return last.of(
+          job,
+          partition,
+          sites,
+          () -> {
+            SortedMap<SiteName, Site> dealt = new TreeMap<>();
+            partition
+                .deal(texts, sites, job.seed())
+                .forEach((name, text) -> dealt.put(name, site(job, text)));
+            return dealt;
+          });
     }
 
     /** Bytes are put together for each task; tokens cost too much for that, and are kept. */

@@ -8,6 +8,9 @@ public interface SimulationListener {
   /** Hears how much of the data the job will read, before {@link #started}. */
   default void willRead(String sentence) {}
 
+  /** Hears how long a long job will take; on a worker's thread. */
+  default void willTake(String sentence) {}
+
   /** Hears that a private job has too few records, before it starts. */
   default void cannotLearn(String why) {}
 

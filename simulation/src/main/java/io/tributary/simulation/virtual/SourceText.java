@@ -2,11 +2,13 @@ package io.tributary.simulation.virtual;
 
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
+import io.tributary.common.store.Sha256;
 import io.tributary.common.wire.Digest;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A file, or what one speaking role says: the classes over which {@link Partition} deals text.
@@ -57,13 +59,15 @@ public record SourceText(String name, byte[] bytes) {
 
   /** Names all texts and their order: two simulations with it alike read the same bytes. */
   static Digest digest(List<SourceText> texts) {
-    StringBuilder all = new StringBuilder();
-    for (SourceText text : texts) {
-      all.append(Digest.sha256(ByteBuffer.wrap(text.bytes())).hex())
-          .append(' ')
-          .append(text.name())
-          .append('\0');
-    }
-    return Digest.sha256(ByteBuffer.wrap(all.toString().getBytes(StandardCharsets.UTF_8)));
+    return ofDigests(texts.stream().map(text -> Sha256.hex(text.bytes()) + " " + text.name()));
+  }
+
+  /** The same from each text's SHA-256, a space and its name. */
+  static Digest ofDigests(Stream<String> texts) {
+    return Digest.sha256(
+        texts
+            .map(text -> text + "\0")
+            .collect(Collectors.joining())
+            .getBytes(StandardCharsets.UTF_8));
   }
 }

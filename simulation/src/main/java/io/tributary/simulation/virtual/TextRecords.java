@@ -3,6 +3,7 @@ package io.tributary.simulation.virtual;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TextDataset;
 import io.tributary.client.data.TextDatasets;
+import io.tributary.client.data.internal.texts.StoredTexts;
 import io.tributary.client.train.internal.data.Dataset;
 import io.tributary.client.train.internal.data.LabelClass;
 import io.tributary.common.job.JobSpec;
@@ -27,8 +28,14 @@ import java.util.stream.IntStream;
  * @param parts the texts of each file, folder or value of a site column: the sites of {@code
  *     by-file}
  */
-public record TextRecords(SortedMap<String, TextDataset> parts, boolean dealsByTargets)
+public record TextRecords(
+    SortedMap<String, TextDataset> parts, boolean dealsByTargets, LastDeal last)
     implements SimulatedRecords {
+
+  public TextRecords(SortedMap<String, TextDataset> parts, boolean dealsByTargets) {
+    this(parts, dealsByTargets, new LastDeal());
+  }
+
   @Override
   public TextRecords forRun(JobSpec job, Partition partition, Path out, Consumer<String> warnings)
       throws IOException {
@@ -53,6 +60,11 @@ public record TextRecords(SortedMap<String, TextDataset> parts, boolean dealsByT
 
   @Override
   public SortedMap<SiteName, Site> deal(JobSpec job, Partition partition, int sites, int threads) {
+    return last.of(job, partition, sites, () -> dealAnew(job, partition, sites, threads));
+  }
+
+  private SortedMap<SiteName, Site> dealAnew(
+      JobSpec job, Partition partition, int sites, int threads) {
     if (!(partition instanceof Partition.ByFile)) {
       return SimulatedRecords.super.deal(job, partition, sites, threads);
     }
@@ -112,6 +124,9 @@ public record TextRecords(SortedMap<String, TextDataset> parts, boolean dealsByT
 
   @Override
   public String digest() throws IOException {
-    return SourceText.digest(serialized()).hex();
+    return SourceText.ofDigests(
+            parts.entrySet().stream()
+                .map(part -> StoredTexts.of(part.getValue()).digest() + " " + part.getKey()))
+        .hex();
   }
 }

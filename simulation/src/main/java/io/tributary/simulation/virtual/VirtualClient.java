@@ -128,7 +128,7 @@ final class VirtualClient implements LocalTrainer {
     @Override
     public double[] run(
         PrivateWork work, PrivateTerms terms, float[] weights, TaskControl control) {
-      TaskControl told = control;
+      TaskControl told = work.sequence() == 0 ? fleet.timing(name, control) : control;
       if (work.stage() != null && !work.trains()) {
         told =
             encoding(
@@ -215,7 +215,11 @@ final class VirtualClient implements LocalTrainer {
     if (fleet.cluster.isPresent()) {
       return fleet.cluster.get().evaluate(name, task);
     }
-    return fleet.workers.train(engine -> site.trainer().apply(engine).evaluate(task, control));
+    return fleet.workers.train(
+        engine ->
+            site.trainer()
+                .apply(engine)
+                .evaluate(task, task.round() == 0 ? fleet.timing(name, control) : control));
   }
 
   /** One process of the client: what is gone when it drops out. */

@@ -4,6 +4,7 @@ import io.tributary.client.ClientPorts;
 import io.tributary.client.SharedMemory;
 import io.tributary.client.TaskExecutor;
 import io.tributary.client.train.LocalPlan;
+import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.algorithm.Algorithm;
 import io.tributary.common.config.UserErrorException;
@@ -15,6 +16,7 @@ import io.tributary.common.time.VirtualTime;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireListener;
+import io.tributary.coordinator.job.Forecast;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,6 +42,9 @@ final class VirtualFleet {
   final List<VirtualClient> away = new ArrayList<>();
   private final JobSpec job;
   private final long updateBytes;
+  private final Forecast forecast;
+  private final long busiestWorker; // its predictions in an evaluation
+
   private final List<VirtualClient> clients = new ArrayList<>();
 
   /**
@@ -76,6 +81,10 @@ final class VirtualFleet {
             .mapToLong(
                 plan -> plan.exampleCount() + (job.protectsRecords() ? 0 : heldOutRecords(plan)))
             .sum();
+    this.forecast = new Forecast(job);
+    var predictions =
+        plans.values().stream().mapToLong(LocalPlan::evaluationExamples).summaryStatistics();
+    this.busiestWorker = Math.max(predictions.getMax(), predictions.getSum() / options.workers());
     this.liars = options.liars();
     this.fate =
         new DropoutModel(
@@ -147,6 +156,24 @@ final class VirtualFleet {
     return job.objective() == Objective.TOKEN_CLASSIFICATION && share < 1
         ? Math.round(plan.exampleCount() * share / (1 - share))
         : plan.evaluationExamples();
+  }
+
+  /** Times the first evaluation of a site, for the job's forecast. */
+  TaskControl timing(SiteName site, TaskControl control) {
+    return new TaskControl() {
+      @Override
+      public void progress(long done, long total) {
+        control.progress(done, total);
+        forecast
+            .heard(site.value(), done, busiestWorker, System.nanoTime() / 1_000_000)
+            .ifPresent(audience::willTake);
+      }
+
+      @Override
+      public void checkNotCancelled() {
+        control.checkNotCancelled();
+      }
+    };
   }
 
   /** Starts every client, in the order of their names. */

@@ -16,10 +16,10 @@ import io.tributary.training.tokens.TokenizerFile;
 import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  * Makes a model's tokens of conversations. A decoder reads them in its chat format. An
  * encoder-decoder writes the last answer, and its source is the messages before that.
  *
- * <p>A conversation that the format cannot write is an {@link IllegalArgumentException}. For one
- * thread.
+ * <p>A conversation that the format cannot write is an {@link IllegalArgumentException}. Safe on
+ * any thread.
  */
 public final class ChatEncoder implements AutoCloseable {
   private static @Nullable BaseModel keptFor;
@@ -43,7 +43,7 @@ public final class ChatEncoder implements AutoCloseable {
   private final OptionalInt decoderStart; // of an encoder-decoder
   private final Map.Entry<Integer, String> endOfTurn;
   private final Pattern special;
-  private final Map<String, String> marked = new HashMap<>();
+  private final Map<String, String> marked = new ConcurrentHashMap<>();
 
   private ChatEncoder(ChatFormat format, MarkedTokenizer tokenizer, OptionalInt decoderStart) {
     this.format = format;
@@ -106,6 +106,15 @@ public final class ChatEncoder implements AutoCloseable {
     return of(model, files, () -> ChatFormats.toTalk(model, files));
   }
 
+  /** Opens that of a site's model. */
+  public static ChatEncoder atSite(TextModelConfig model) {
+    if (readsBytes(model)) {
+      return ofBytes(model.stack());
+    }
+    ChatFiles files = ChatFiles.of(model.base());
+    return of(model, files, () -> ChatFormats.atSite(model.base(), files));
+  }
+
   /**
    * Lends that of a base model to a site. It stays open for the next: a simulation has thousands.
    */
@@ -115,8 +124,7 @@ public final class ChatEncoder implements AutoCloseable {
     }
     ChatEncoder encoder = kept;
     if (encoder == null || !model.base().equals(keptFor)) {
-      ChatFiles files = ChatFiles.of(model.base());
-      ChatEncoder opened = of(model, files, () -> ChatFormats.atSite(model.base(), files));
+      ChatEncoder opened = atSite(model);
       if (encoder != null) {
         encoder.close();
       }

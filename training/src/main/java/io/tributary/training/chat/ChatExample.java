@@ -1,8 +1,10 @@
 package io.tributary.training.chat;
 
 import io.tributary.training.engine.TokenBatch;
+import io.tributary.training.examples.PackedInts;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.List;
 
 /** One conversation as a model reads it: cut to its context, and after its last target. */
 public final class ChatExample {
@@ -23,6 +25,25 @@ public final class ChatExample {
     this.tokens = Arrays.copyOf(tokens, this.targets.length());
     this.length = source.length + tokens.length;
     this.cut = targets.length() > contextLength + 1 || source.length > contextLength;
+  }
+
+  /** Reads what {@link #pack} gave. */
+  ChatExample(int[] packed) {
+    List<int[]> parts = PackedInts.split(packed);
+    this.source = parts.get(0);
+    this.tokens = parts.get(1);
+    this.targets = PackedInts.bits(parts.get(2));
+    this.length = parts.get(3)[0];
+    this.cut = parts.get(3)[1] > 0;
+  }
+
+  /** Without its tokens it can only be counted. */
+  int[] pack(boolean withTokens) {
+    return PackedInts.join(
+        withTokens ? source : new int[0],
+        withTokens ? tokens : new int[0],
+        PackedInts.runs(targets),
+        new int[] {length, cut ? 1 : 0});
   }
 
   /** A source keeps its last token, which ends it. */

@@ -1,11 +1,13 @@
 package io.tributary.training.chat;
 
+import io.tributary.common.runtime.Views;
 import io.tributary.training.engine.TokenBatch;
+import io.tributary.training.examples.EncodedRecords;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.Examples;
 import io.tributary.training.examples.HeldOutSplit;
+import io.tributary.training.examples.PackedInts;
 import io.tributary.training.examples.RecordExamples;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
@@ -19,50 +21,73 @@ import java.util.stream.IntStream;
  * keeps its place, and is never in a batch.
  */
 public final class ChatExamples implements RecordExamples {
-  private final List<ChatExample> examples = new ArrayList<>();
+  /** A context that cuts nothing. Such examples are only counted, and keep no tokens. */
+  public static final int UNCUT = Integer.MAX_VALUE - 1;
+
+  private final EncodedRecords records;
+  private final int[] targetCounts;
   private final SortedMap<String, Integer> leftOut = new TreeMap<>();
   private final int[] hashes; // of the text, so that every model gets the same validation set
   private final int contextLength;
   private String sample = "";
 
-  /** Encodes so many conversations. */
+  /** Takes what {@link #encode} gave for each of these conversations. */
   public ChatExamples(
-      int count, IntFunction<List<Message>> conversations, ChatEncoder encoder, int contextLength) {
+      EncodedRecords records,
+      IntFunction<List<Message>> conversations,
+      ChatEncoder encoder,
+      int contextLength) {
+    this.records = records;
     this.contextLength = contextLength;
-    this.hashes = new int[count];
-    for (int i = 0; i < count; i++) {
-      List<Message> messages = conversations.apply(i);
-      hashes[i] = messages.stream().map(Message::content).toList().hashCode();
-      ChatExample example = encode(messages, encoder);
-      examples.add(example);
-      if (sample.isEmpty() && example.targetCount() > 0) {
-        sample = encoder.shown(messages, contextLength);
+    this.hashes = new int[records.count()];
+    this.targetCounts = new int[hashes.length];
+    for (int i = 0; i < hashes.length; i++) {
+      List<int[]> parts = PackedInts.split(records.get(i));
+      hashes[i] = parts.get(0)[0];
+      targetCounts[i] = parts.get(0)[1];
+      if (targetCounts[i] == 0) {
+        leftOut.merge(new String(parts.get(1), 0, parts.get(1).length), 1, Integer::sum);
+      } else if (sample.isEmpty()) {
+        sample = encoder.shown(conversations.apply(i), contextLength);
       }
     }
   }
 
-  private ChatExample encode(List<Message> messages, ChatEncoder encoder) {
+  /** Encodes one conversation, on any thread. */
+  public static int[] encode(List<Message> messages, ChatEncoder encoder, int contextLength) {
+    ChatExample example = ChatExample.NONE;
+    String whyLeftOut = "";
     try {
-      ChatExample example = encoder.example(messages, contextLength);
+      example = encoder.example(messages, contextLength);
       if (example.targetCount() == 0) {
-        leftOut.merge(
+        whyLeftOut =
             example.isCut()
                 ? "no answer begins within %d tokens: raise model.context-length"
                     .formatted(contextLength)
-                : "there is no answer to learn",
-            1,
-            Integer::sum);
+                : "there is no answer to learn";
       }
-      return example;
     } catch (IllegalArgumentException e) {
-      leftOut.merge(String.valueOf(e.getMessage()), 1, Integer::sum);
-      return ChatExample.NONE;
+      whyLeftOut = String.valueOf(e.getMessage());
     }
+    int hash = messages.stream().map(Message::content).toList().hashCode();
+    return PackedInts.join(
+        new int[] {hash, example.targetCount()},
+        whyLeftOut.codePoints().toArray(),
+        example.pack(contextLength != UNCUT));
+  }
+
+  /** Saves the tokens with the thread's run, unless that has them. */
+  public void save() {
+    records.save();
+  }
+
+  private ChatExample example(int index) {
+    return new ChatExample(PackedInts.split(records.get(index)).get(2));
   }
 
   /** All of them, in the order of the data. */
   public List<ChatExample> all() {
-    return Collections.unmodifiableList(examples);
+    return Views.list(hashes.length, this::example);
   }
 
   /** How many have no target, by the reason. No reason quotes the data. */
@@ -77,7 +102,7 @@ public final class ChatExamples implements RecordExamples {
 
   @Override
   public boolean isUsable(int index) {
-    return index < examples.size() && examples.get(index).targetCount() > 0;
+    return index < hashes.length && targetCounts[index] > 0;
   }
 
   @Override
@@ -85,7 +110,7 @@ public final class ChatExamples implements RecordExamples {
       int index, boolean whole, RandomGenerator random, TokenBatch batch, Runnable filled) {
     if (isUsable(index)) {
       batch.clear();
-      examples.get(index).fill(batch, 0);
+      example(index).fill(batch, 0);
       filled.run();
     }
   }
@@ -96,22 +121,22 @@ public final class ChatExamples implements RecordExamples {
    * @throws IllegalArgumentException if there are fewer than two
    */
   public ExampleSource split(double heldOutShare, long seed) {
-    int[] usable = IntStream.range(0, examples.size()).filter(this::isUsable).toArray();
+    int[] usable = IntStream.range(0, hashes.length).filter(this::isUsable).toArray();
     if (usable.length < 2) {
       throw new IllegalArgumentException(
           "%d of this site's %d conversations can be learned from, but at least 2 are needed%s"
               .formatted(
                   usable.length,
-                  examples.size(),
+                  hashes.length,
                   leftOut.isEmpty() ? "" : " (" + String.join("; ", leftOut.keySet()) + ")"));
     }
     HeldOutSplit split =
         new HeldOutSplit(usable.length, i -> IntStream.of(hashes[usable[i]]), heldOutShare, seed);
-    Examples.Filler filler = (i, batch, sequence) -> examples.get(usable[i]).fill(batch, sequence);
+    Examples.Filler filler = (i, batch, sequence) -> example(usable[i]).fill(batch, sequence);
     return new ExampleSource.Of(
         contextLength,
         Examples.of(split.training(), filler),
         Examples.of(split.heldOut(), filler),
-        IntStream.of(split.heldOut()).mapToLong(i -> examples.get(usable[i]).targetCount()).sum());
+        IntStream.of(split.heldOut()).mapToLong(i -> targetCounts[usable[i]]).sum());
   }
 }

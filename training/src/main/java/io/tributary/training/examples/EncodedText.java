@@ -16,4 +16,7 @@ public sealed interface EncodedText permits WholeText, TaggedText {
 
   /** Sets an empty sequence of a batch to one window, for training or for an evaluation. */
   void fill(int window, boolean training, TokenBatch batch, int sequence);
+
+  /** Returns what its class unpacks. */
+  int[] pack();
 }

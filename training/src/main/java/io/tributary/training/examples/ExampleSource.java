@@ -27,6 +27,11 @@ public interface ExampleSource {
   /** Answers that are asked for in all of {@link #heldOut()}. */
   long heldOutTargets();
 
+  /** Returns all the site's examples, if this source is only one round's part of them. */
+  default ExampleSource whole() {
+    return this;
+  }
+
   /** A source whose epochs a function makes from the task's seed and the epoch's number. */
   record Of(
       int contextLength,

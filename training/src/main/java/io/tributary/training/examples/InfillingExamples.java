@@ -57,7 +57,7 @@ public final class InfillingExamples extends WindowExamples {
     int spans = spans(window);
     int[] kept = parts(window.count() - cut, spans, random);
     int[] hidden = parts(cut, spans, random);
-    int at = window.start();
+    long at = window.start();
     int source = 0;
     int written = 0;
     batch.setInput(sequence, 0, Math.max(0, marks.begin())); // T5 has none, and begins with id 0

@@ -2,6 +2,7 @@ package io.tributary.training.examples;
 
 import io.tributary.training.engine.TokenBatch;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 
 /**
  * Classification: each text is an example, cut off at T tokens with the tokenizer's prefix and
@@ -47,11 +48,11 @@ public final class LabelledExamples implements SplitExamples {
   }
 
   private IntStream read(LabelledTexts.Labelled text) {
-    return IntStream.range(text.start(), text.start() + kept(text)).map(texts.text()::token);
+    return LongStream.range(text.start(), text.start() + kept(text)).mapToInt(texts.text()::token);
   }
 
   private int kept(LabelledTexts.Labelled text) {
-    return Math.min(text.end() - text.start(), contextLength - marks.around());
+    return (int) Math.min(text.end() - text.start(), contextLength - marks.around());
   }
 
   @Override
@@ -80,8 +81,8 @@ public final class LabelledExamples implements SplitExamples {
   }
 
   @Override
-  public int heldOutWithin(int start, int end) {
-    int tokens = 0;
+  public long heldOutWithin(long start, long end) {
+    long tokens = 0;
     for (int i = firstHeldOutFrom(start); i < heldOut.length; i++) {
       LabelledTexts.Labelled text = texts.get(heldOut[i]);
       if (text.start() >= end) {
@@ -93,7 +94,7 @@ public final class LabelledExamples implements SplitExamples {
   }
 
   /** The first of the held-out texts that ends after a place: texts stand in order. */
-  private int firstHeldOutFrom(int place) {
+  private int firstHeldOutFrom(long place) {
     int low = 0;
     int high = heldOut.length;
     while (low < high) {
@@ -117,7 +118,7 @@ public final class LabelledExamples implements SplitExamples {
       LabelledTexts.Labelled text,
       TokenBatch batch,
       int sequence) {
-    int kept = Math.min(text.end() - text.start(), batch.length() - marks.around());
+    int kept = (int) Math.min(text.end() - text.start(), batch.length() - marks.around());
     int at = 0;
     for (int token : marks.prefix()) {
       batch.setInput(sequence, at++, token);

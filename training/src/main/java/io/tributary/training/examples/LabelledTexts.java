@@ -1,17 +1,19 @@
 package io.tributary.training.examples;
 
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Arrays;
 
 /**
  * Texts with their classes, as stretches of one row of tokens. Grows while a site's data is read.
  */
 public final class LabelledTexts {
   private final TextTokens text;
-  private final List<Labelled> texts = new ArrayList<>();
+  private long[] starts = new long[16];
+  private int[] lengths = new int[16];
+  private int[] labels = new int[16];
+  private int count;
 
   /** A text and its class. */
-  record Labelled(int start, int end, int label) {}
+  record Labelled(long start, long end, int label) {}
 
   /** None yet. */
   public LabelledTexts(TextTokens text) {
@@ -25,19 +27,26 @@ public final class LabelledTexts {
    * @param end after its last token
    * @param label index of its class
    */
-  public void add(int start, int end, int label) {
-    if (start < 0 || end > text.length() || label < 0) {
+  public void add(long start, long end, int label) {
+    if (start < 0 || end > text.size() || label < 0) {
       throw new IllegalArgumentException(
           "text from " + start + " to " + end + " with label " + label + " is not one of these");
     }
     if (start < end) {
-      texts.add(new Labelled(start, end, label));
+      if (count == starts.length) {
+        starts = Arrays.copyOf(starts, count + count / 2);
+        lengths = Arrays.copyOf(lengths, starts.length);
+        labels = Arrays.copyOf(labels, starts.length);
+      }
+      starts[count] = start;
+      lengths[count] = (int) Math.min(Integer.MAX_VALUE, end - start);
+      labels[count++] = label;
     }
   }
 
   /** Number of texts. */
   public int count() {
-    return texts.size();
+    return count;
   }
 
   TextTokens text() {
@@ -45,6 +54,6 @@ public final class LabelledTexts {
   }
 
   Labelled get(int index) {
-    return texts.get(index);
+    return new Labelled(starts[index], starts[index] + lengths[index], labels[index]);
   }
 }

@@ -76,7 +76,7 @@ public final class MaskedExamples extends WindowExamples {
   @Override
   int targets(Window window) {
     int candidates = 0;
-    for (int i = window.start(); i < window.end(); i++) {
+    for (long i = window.start(); i < window.end(); i++) {
       candidates += text().token(i) == separator() ? 0 : 1;
     }
     return candidates == 0 ? 0 : (int) Math.max(1, Math.round(share * candidates));

@@ -16,7 +16,7 @@ public final class SingleTexts implements RecordExamples {
   private final WindowExamples windows; // null for classification
 
   /** Where a text lies among the tokens; the label is its class, or −1. */
-  public record Text(int start, int end, int label) {}
+  public record Text(long start, long end, int label) {}
 
   /**
    * Looks at no text yet.
@@ -30,7 +30,7 @@ public final class SingleTexts implements RecordExamples {
     int contextLength = job.model().textConfig().contextLength();
     Checks.atLeast("model.context-length", contextLength, marks.around() + 1);
     // Too few tokens are no reason to refuse: then no text has a window, and these are never read.
-    TextTokens all = tokens.length() < 2 ? TextTokens.ofIds(new int[2]) : tokens;
+    TextTokens all = tokens.size() < 2 ? TextTokens.ofIds(new int[2]) : tokens;
     this.windows =
         switch (job.objective()) {
           case LANGUAGE_MODEL -> new NextTokenExamples(all, contextLength, 0, 0);

@@ -8,5 +8,5 @@ public interface SplitExamples extends ExampleSource {
    * @param start its first token
    * @param end after its last
    */
-  int heldOutWithin(int start, int end);
+  long heldOutWithin(long start, long end);
 }

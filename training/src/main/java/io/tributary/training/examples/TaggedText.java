@@ -5,6 +5,7 @@ import io.tributary.training.engine.TokenBatch;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.stream.IntStream;
 
@@ -45,6 +46,28 @@ public final class TaggedText implements EncodedText {
       }
     }
     cut(encoder, text.tokens());
+  }
+
+  /** Reads what {@link #pack} gave. */
+  public TaggedText(int[] packed, TagSet set) {
+    Iterator<int[]> parts = PackedInts.split(packed).iterator();
+    this.set = set;
+    this.targets = parts.next();
+    beginsWord.or(PackedInts.bits(parts.next()));
+    while (parts.hasNext()) {
+      int[] place = parts.next();
+      windows.add(new Window(TextInput.unpack(parts.next()), place[0], place[1], place[2]));
+    }
+  }
+
+  @Override
+  public int[] pack() {
+    List<int[]> parts = new ArrayList<>(List.of(targets, PackedInts.runs(beginsWord)));
+    for (Window window : windows) {
+      parts.add(new int[] {window.from(), window.to(), window.shift()});
+      parts.add(window.input().pack());
+    }
+    return PackedInts.join(parts.toArray(int[][]::new));
   }
 
   private void cut(TextInput.Encoder encoder, int[] tokens) {

@@ -26,7 +26,7 @@ public final class TextInput {
     this.truncated = textTokens > room;
   }
 
-  /** Makes the inputs of one model. For one thread, as its tokenizer is. */
+  /** Makes the inputs of one model. Several threads may use it if they may use its tokenizer. */
   public static final class Encoder {
     private final TextTokenizer tokenizer;
     private final List<PairPart> template; // null for single texts
@@ -119,5 +119,21 @@ public final class TextInput {
       batch.setInput(sequence, i, tokens[i]);
       batch.setType(sequence, i, types == null ? 0 : types[i]);
     }
+  }
+
+  int[] pack() {
+    return PackedInts.join(
+        tokens,
+        types == null ? new int[0] : types,
+        new int[] {textTokens, truncated ? 0 : textTokens});
+  }
+
+  static TextInput unpack(int[] packed) {
+    List<int[]> parts = PackedInts.split(packed);
+    return new TextInput(
+        parts.get(0),
+        parts.get(1).length == 0 ? null : parts.get(1),
+        parts.get(2)[0],
+        parts.get(2)[1]);
   }
 }

@@ -1,6 +1,6 @@
 package io.tributary.training.examples;
 
-import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 
 /**
  * All tokens of a site's texts in one row. Bytes stay the bytes they are: a site's text is held
@@ -8,27 +8,37 @@ import java.util.stream.IntStream;
  */
 public interface TextTokens {
   /** Number of tokens. */
-  int length();
+  long size();
 
   /** The token at a place. */
-  int token(int index);
+  int token(long index);
+
+  // Programs may have called these two through TokenizedTexts.tokens().
+
+  default int length() {
+    return Math.toIntExact(size());
+  }
+
+  default int token(int index) {
+    return token((long) index);
+  }
 
   /** The tokens that a causal model gets for a stretch. The first is read, but not predicted. */
-  default int[] window(int start, int end) {
-    return IntStream.range(start, end).map(this::token).toArray();
+  default int[] window(long start, long end) {
+    return LongStream.range(start, end).mapToInt(this::token).toArray();
   }
 
   /** UTF-8 text, each byte a token; not copied, never to be changed. */
   static TextTokens ofBytes(byte[] text) {
     return new TextTokens() {
       @Override
-      public int length() {
+      public long size() {
         return text.length;
       }
 
       @Override
-      public int token(int index) {
-        return text[index] & 0xFF;
+      public int token(long index) {
+        return text[(int) index] & 0xFF;
       }
     };
   }
@@ -37,13 +47,13 @@ public interface TextTokens {
   static TextTokens ofIds(int[] ids) {
     return new TextTokens() {
       @Override
-      public int length() {
+      public long size() {
         return ids.length;
       }
 
       @Override
-      public int token(int index) {
-        return ids[index];
+      public int token(long index) {
+        return ids[(int) index];
       }
     };
   }

@@ -1,40 +1,38 @@
 package io.tributary.training.examples;
 
 import io.tributary.training.engine.TokenBatch;
-import java.util.function.ObjIntConsumer;
+import java.util.List;
 import java.util.stream.IntStream;
 
 /** A text or a pair with one answer: a class, a set of labels, or a number. */
 public final class WholeText implements EncodedText {
-  private final TextInput input;
-  private final ObjIntConsumer<TokenBatch> target;
+  // In place of a number of outputs.
+  private static final int CLASS = -1;
+  private static final int NUMBER = -2;
 
-  private WholeText(TextInput input, ObjIntConsumer<TokenBatch> target) {
+  private final TextInput input;
+  private final int[] answer;
+  private final int outputs;
+
+  private WholeText(TextInput input, int outputs, int... answer) {
     this.input = input;
-    this.target = target;
+    this.outputs = outputs;
+    this.answer = answer;
   }
 
   /** With the index of its class. */
   public static WholeText ofClass(TextInput input, int label) {
-    return new WholeText(input, (batch, sequence) -> batch.setLabel(sequence, label));
+    return new WholeText(input, CLASS, label);
   }
 
   /** With the indices of its labels among so many classes. */
   public static WholeText ofLabels(TextInput input, int[] labels, int classes) {
-    return new WholeText(
-        input,
-        (batch, sequence) -> {
-          float[] values = new float[classes];
-          for (int label : labels) {
-            values[label] = 1;
-          }
-          batch.setValues(sequence, values);
-        });
+    return new WholeText(input, classes, labels);
   }
 
   /** With its scaled number. */
   public static WholeText ofNumber(TextInput input, float number) {
-    return new WholeText(input, (batch, sequence) -> batch.setValues(sequence, number));
+    return new WholeText(input, NUMBER, Float.floatToRawIntBits(number));
   }
 
   @Override
@@ -55,6 +53,26 @@ public final class WholeText implements EncodedText {
   @Override
   public void fill(int window, boolean training, TokenBatch batch, int sequence) {
     input.fill(batch, sequence);
-    target.accept(batch, sequence);
+    switch (outputs) {
+      case CLASS -> batch.setLabel(sequence, answer[0]);
+      case NUMBER -> batch.setValues(sequence, Float.intBitsToFloat(answer[0]));
+      default -> {
+        float[] values = new float[outputs];
+        for (int label : answer) {
+          values[label] = 1;
+        }
+        batch.setValues(sequence, values);
+      }
+    }
+  }
+
+  @Override
+  public int[] pack() {
+    return PackedInts.join(input.pack(), new int[] {outputs}, answer);
+  }
+
+  public static WholeText unpack(int[] packed) {
+    List<int[]> parts = PackedInts.split(packed);
+    return new WholeText(TextInput.unpack(parts.get(0)), parts.get(1)[0], parts.get(2));
   }
 }

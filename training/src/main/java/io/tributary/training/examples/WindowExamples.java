@@ -1,9 +1,9 @@
 package io.tributary.training.examples;
 
 import io.tributary.common.random.CounterRandom;
+import io.tributary.common.runtime.Views;
 import io.tributary.training.engine.TokenBatch;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
@@ -35,8 +35,8 @@ abstract class WindowExamples implements SplitExamples {
   private static final long EXAMPLE_STREAM = CounterRandom.streamOf("example");
 
   /** A half-open stretch of tokens. */
-  private record Region(int start, int end) {
-    int size() {
+  private record Region(long start, long end) {
+    long size() {
       return end - start;
     }
   }
@@ -48,6 +48,7 @@ abstract class WindowExamples implements SplitExamples {
   private final List<Region> heldOut;
   private final List<Region> training = new ArrayList<>();
   private final long splitSeed;
+  private long heldOutTargets = -1; // until they are counted
 
   /**
    * Splits a text.
@@ -65,7 +66,7 @@ abstract class WindowExamples implements SplitExamples {
       int lookahead,
       double heldOutShare,
       long seed) {
-    int length = text.length();
+    long length = text.size();
     if (length < 2) {
       throw new IllegalArgumentException(
           "text has " + length + " tokens: at least 2 are needed to predict one");
@@ -84,7 +85,7 @@ abstract class WindowExamples implements SplitExamples {
     this.lookahead = lookahead;
     this.splitSeed = CounterRandom.deriveSeed(seed, HELD_OUT_STREAM);
     this.heldOut = placeBlocks(length, stride, heldOutShare, seed);
-    int start = 0;
+    long start = 0;
     for (Region block : heldOut) {
       train(start, block.start());
       start = block.end();
@@ -92,14 +93,14 @@ abstract class WindowExamples implements SplitExamples {
     train(start, length);
   }
 
-  private void train(int start, int end) {
+  private void train(long start, long end) {
     if (end - start >= 2) { // one token holds nothing to predict from another
       training.add(new Region(start, end));
     }
   }
 
-  private static List<Region> placeBlocks(int length, int stride, double share, long seed) {
-    int total = (int) Math.round(length * share);
+  private static List<Region> placeBlocks(long length, int stride, double share, long seed) {
+    long total = Math.round((double) length * share);
     if (total < 2 || length < MIN_TO_HOLD_OUT) {
       return List.of();
     }
@@ -108,10 +109,10 @@ abstract class WindowExamples implements SplitExamples {
     CounterRandom random = new CounterRandom(seed, SPLIT_STREAM);
     List<Region> regions = new ArrayList<>();
     for (int i = 0; i < blocks; i++) {
-      int segmentStart = (int) ((long) length * i / blocks);
-      int segmentEnd = (int) ((long) length * (i + 1) / blocks);
-      int size = (int) ((long) total * (i + 1) / blocks) - (int) ((long) total * i / blocks);
-      int start = segmentStart + random.nextInt(segmentEnd - segmentStart - size + 1);
+      long segmentStart = length * i / blocks;
+      long segmentEnd = length * (i + 1) / blocks;
+      long size = total * (i + 1) / blocks - total * i / blocks;
+      long start = segmentStart + below(segmentEnd - segmentStart - size + 1, random);
       regions.add(new Region(start, start + size));
     }
     return regions;
@@ -148,35 +149,57 @@ abstract class WindowExamples implements SplitExamples {
   }
 
   @Override
-  public final long heldOutTargets() {
-    return heldOutWindows().stream().mapToLong(this::targets).sum();
+  public final synchronized long heldOutTargets() {
+    if (heldOutTargets < 0) {
+      heldOutTargets = heldOutWindows().stream().mapToLong(this::targets).sum();
+    }
+    return heldOutTargets;
   }
 
   @Override
-  public final int heldOutWithin(int start, int end) {
+  public final long heldOutWithin(long start, long end) {
     return heldOut.stream()
-        .mapToInt(block -> Math.max(0, Math.min(end, block.end()) - Math.max(start, block.start())))
+        .mapToLong(
+            block -> Math.max(0, Math.min(end, block.end()) - Math.max(start, block.start())))
         .sum();
   }
 
   /** Windows that cover each held-out block, in order; a single token at its end is left out. */
   List<Window> heldOutWindows() {
-    return heldOut.stream()
-        .flatMap(block -> covering(block.start(), block.end()).stream())
-        .toList();
+    return joined(heldOut.stream().map(block -> covering(block.start(), block.end())).toList());
   }
 
-  List<Window> covering(int from, int to) {
-    List<Window> windows = new ArrayList<>();
-    for (int start = from; start + 1 < to; start += stride) {
-      windows.add(new Window(start, Math.min(stride + lookahead, to - start)));
-    }
-    return windows;
+  List<Window> covering(long from, long to) {
+    return Views.list(
+        Math.toIntExact((to - from - 2 + stride) / stride),
+        i -> {
+          long start = from + (long) i * stride;
+          return new Window(start, (int) Math.min((long) stride + lookahead, to - start));
+        });
   }
 
-  Window anyWithin(int from, int to, RandomGenerator random) {
-    int count = Math.min(stride + lookahead, to - from);
-    return new Window(from + random.nextInt(to - from - count + 1), count);
+  private static List<Window> joined(List<List<Window>> parts) {
+    return Views.list(
+        parts.stream().mapToInt(List::size).reduce(0, Math::addExact),
+        index -> {
+          int part = 0;
+          int rest = index;
+          while (rest >= parts.get(part).size()) {
+            rest -= parts.get(part++).size();
+          }
+          return parts.get(part).get(rest);
+        });
+  }
+
+  private static long below(long bound, RandomGenerator random) {
+    return bound <= Integer.MAX_VALUE
+        ? random.nextInt((int) bound)
+        : Math.floorMod(random.nextLong(), bound);
+  }
+
+  Window anyWithin(long from, long to, RandomGenerator random) {
+    int count = (int) Math.min((long) stride + lookahead, to - from);
+    return new Window(from + below(to - from - count + 1, random), count);
   }
 
   /**
@@ -189,21 +212,21 @@ abstract class WindowExamples implements SplitExamples {
    */
   List<Window> trainingWindows(long seed, int epoch) {
     CounterRandom random = new CounterRandom(CounterRandom.deriveSeed(seed, epoch), OFFSET_STREAM);
-    List<Window> windows = new ArrayList<>();
+    List<List<Window>> parts = new ArrayList<>();
     for (Region region : training) {
-      int count = Math.min(stride + lookahead, region.size());
-      int last = region.end() - count;
-      int offset = random.nextInt(Math.min(stride, last - region.start() + 1));
-      for (int i = 0; i < windowCount(region); i++) {
-        int start = region.start() + offset + i * stride;
-        windows.add(new Window(Math.min(start, last), count));
-      }
+      int count = (int) Math.min((long) stride + lookahead, region.size());
+      long last = region.end() - count;
+      long first = region.start() + below(Math.min(stride, last - region.start() + 1), random);
+      parts.add(
+          Views.list(
+              windowCount(region),
+              i -> new Window(Math.min(first + (long) i * stride, last), count)));
     }
-    return Collections.unmodifiableList(windows);
+    return joined(parts);
   }
 
   private int windowCount(Region region) {
-    return Math.max(1, (region.size() - lookahead) / stride);
+    return Math.toIntExact(Math.max(1, (region.size() - lookahead) / stride));
   }
 
   private Examples examples(List<Window> windows, long seed) {
@@ -222,7 +245,7 @@ abstract class WindowExamples implements SplitExamples {
    * @param start index of its first token
    * @param count number of tokens, at least 2
    */
-  record Window(int start, int count) {
+  record Window(long start, int count) {
     /** Checks that there is something to predict. */
     Window {
       if (start < 0 || count < 2) {
@@ -232,7 +255,7 @@ abstract class WindowExamples implements SplitExamples {
     }
 
     /** Index after its last token. */
-    int end() {
+    long end() {
       return start + count;
     }
   }

@@ -65,7 +65,7 @@ public final class FrozenHead implements LanguageModelEngine {
         config,
         width ->
             config.base() == null
-                ? new TextFeatures(config, encoder -> VectorCache.of(encoder, width))
+                ? new TextFeatures(config, encoder -> VectorCache.of(config, encoder))
                 : new ImageFeatures(config, (HeadEncoder) engine.get(), width));
   }
 

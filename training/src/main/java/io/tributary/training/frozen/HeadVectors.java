@@ -8,6 +8,7 @@ import io.tributary.common.head.LastLayer;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.VisionRules;
 import io.tributary.common.random.CounterRandom;
+import io.tributary.common.spill.BlockStore;
 import io.tributary.common.store.FloatFile;
 import io.tributary.common.store.Sha256;
 import io.tributary.training.backend.cpu.HeadMatmuls;
@@ -18,8 +19,10 @@ import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.Examples;
 import java.nio.ByteBuffer;
+import java.nio.FloatBuffer;
 import java.security.MessageDigest;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
@@ -76,7 +79,7 @@ public final class HeadVectors implements AutoCloseable {
         FloatFile.checksum(0, parameters, 0, last.first())
             + FloatFile.checksum(
                 last.end(), parameters, last.end(), parameters.length - last.end());
-    this.cache = VectorCache.of(List.of(config, encoder.arithmetic(), below, apart), shape.width());
+    this.cache = VectorCache.of(config, encoder.arithmetic(), below, apart);
   }
 
   /**
@@ -224,16 +227,13 @@ public final class HeadVectors implements AutoCloseable {
     upcoming = List::of;
     try {
       List<TokenBatch> singles =
-          asked.get().stream().filter(one -> cache.wants(key(digest(one, slots(one)), 0))).toList();
+          asked.get().stream().filter(one -> cache.wants(key(one, slots(one)))).toList();
       Iterator<float[]> encoded =
           encoder.vectorsApart(parameters, singles, shape.width()).iterator();
       for (TokenBatch one : singles) {
         int[] slots = slots(one);
-        ByteBuffer digest = digest(one, slots);
-        for (int i = 0; i < slots.length; i++) {
-          float[] vector = encoded.next();
-          float[] unused = cache.getInScan(key(digest, i), () -> vector);
-        }
+        float[] vectors = joined(encoded, slots.length);
+        float[] unused = cache.get(key(one, slots), () -> vectors);
       }
     } catch (RuntimeException | OutOfMemoryError e) {
       // Each is then encoded alone, so that none is lost for another.
@@ -242,8 +242,17 @@ public final class HeadVectors implements AutoCloseable {
     }
   }
 
-  private static VectorCache.Key key(ByteBuffer digest, int index) {
-    return new VectorCache.Key(digest.getLong(0), digest.getLong(Long.BYTES) + index);
+  private static BlockStore.Key key(TokenBatch batch, int[] slots) {
+    ByteBuffer digest = digest(batch, slots);
+    return new BlockStore.Key(digest.getLong(), digest.getLong());
+  }
+
+  private float[] joined(Iterator<float[]> vectors, int count) {
+    FloatBuffer all = FloatBuffer.allocate(count * shape.width());
+    while (all.hasRemaining()) {
+      all.put(vectors.next());
+    }
+    return all.array();
   }
 
   private static int[] slots(TokenBatch batch) {
@@ -256,35 +265,30 @@ public final class HeadVectors implements AutoCloseable {
 
   private void vectors(TokenBatch batch, ObjIntConsumer<float[]> each) {
     int[] slots = slots(batch);
-    if (VisionRules.of(config).isPresent()) {
+    if (slots.length == 0 || VisionRules.of(config).isPresent()) {
       IntStream.of(slots).forEach(slot -> each.accept(ofImage(batch, slot), slot));
       return;
     }
-    ByteBuffer digest = digest(batch, slots);
-    if (apart && cache.wants(key(digest, 0))) {
+    BlockStore.Key key = key(batch, slots);
+    if (apart && cache.wants(key)) {
       encodeUpcoming();
     }
-    List<float[]> encoded = new ArrayList<>();
+    int width = shape.width();
+    Supplier<List<float[]>> encode =
+        () ->
+            apart
+                ? encoder.vectorsApart(parameters, List.of(batch), width)
+                : encoder.vectors(parameters, batch, width);
+    float[] all = cache.get(key, () -> joined(encode.get().iterator(), slots.length));
     for (int i = 0; i < slots.length; i++) {
-      int index = i;
-      Supplier<float[]> encode =
-          () -> {
-            if (encoded.isEmpty()) {
-              encoded.addAll(
-                  apart
-                      ? encoder.vectorsApart(parameters, List.of(batch), shape.width())
-                      : encoder.vectors(parameters, batch, shape.width()));
-            }
-            return encoded.get(index);
-          };
-      each.accept(cache.getInScan(key(digest, i), encode), slots[i]);
+      each.accept(Arrays.copyOfRange(all, i * width, (i + 1) * width), slots[i]);
     }
   }
 
   private float[] ofImage(TokenBatch batch, int sequence) {
     BatchImage image = original(batch, sequence);
-    return cache.getInScan(
-        new VectorCache.Key(0, Objects.requireNonNull(image.identity())),
+    return cache.get(
+        new BlockStore.Key(0, Objects.requireNonNull(image.identity())),
         () -> {
           TokenBatch one = TokenBatch.of(config, 1);
           one.setImage(0, image);

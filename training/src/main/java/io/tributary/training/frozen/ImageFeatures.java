@@ -1,12 +1,12 @@
 package io.tributary.training.frozen;
 
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.spill.BlockStore;
 import io.tributary.training.engine.BatchImage;
 import io.tributary.training.engine.HeadEncoder;
 import io.tributary.training.engine.LogitLoss;
 import io.tributary.training.engine.TokenBatch;
 import java.util.Arrays;
-import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
@@ -25,7 +25,7 @@ final class ImageFeatures implements FrozenFeatures {
     this.unchanged = new float[config.layout().parameterCount()];
     this.classes = config.head().classes();
     this.values = width + classes;
-    this.cache = VectorCache.of(List.of(config.base(), classes, encoder.arithmetic()), values);
+    this.cache = VectorCache.of(config.base(), classes, encoder.arithmetic());
   }
 
   @Override
@@ -40,7 +40,7 @@ final class ImageFeatures implements FrozenFeatures {
           return vector;
         };
     Long identity = image.identity();
-    return identity == null ? encode.get() : cache.get(new VectorCache.Key(0, identity), encode);
+    return identity == null ? encode.get() : cache.get(new BlockStore.Key(0, identity), encode);
   }
 
   @Override

@@ -2,6 +2,8 @@ package io.tributary.training.frozen;
 
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.runtime.Daemons;
+import io.tributary.common.spill.BlockStore;
+import io.tributary.common.spill.WorkScope;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
@@ -15,6 +17,7 @@ import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -52,8 +55,8 @@ final class TextFeatures implements FrozenFeatures {
       discardVectors();
       weights = layout.withTrainableValues(parameters, new float[layout.trainableCount()]);
       encoder.load(weights);
-      VectorCache.Key digest = digest(weights.length, i -> Float.floatToRawIntBits(weights[i]));
-      cache = caches.apply(List.of(config, digest, ComputeThreads.count()));
+      BlockStore.Key digest = digest(weights.length, i -> Float.floatToRawIntBits(weights[i]));
+      cache = caches.apply(List.of(digest, ComputeThreads.count()));
     }
   }
 
@@ -101,9 +104,21 @@ final class TextFeatures implements FrozenFeatures {
             }
           }
         };
+    Optional<WorkScope> scope = WorkScope.current();
     CompletableFuture<?>[] workers = new CompletableFuture<?>[threads];
     for (int i = 0; i < threads; i++) {
-      workers[i] = CompletableFuture.runAsync(work, each -> Daemons.start("text-encoder", each));
+      workers[i] =
+          CompletableFuture.runAsync(
+              () ->
+                  scope.ifPresentOrElse(
+                      own ->
+                          own.run(
+                              () -> {
+                                work.run();
+                                return own;
+                              }),
+                      work),
+              each -> Daemons.start("text-encoder", each));
     }
     try {
       CompletableFuture.allOf(workers).join();
@@ -121,12 +136,12 @@ final class TextFeatures implements FrozenFeatures {
     return one;
   }
 
-  private static VectorCache.Key key(TokenBatch batch, int sequence) {
+  private static BlockStore.Key key(TokenBatch batch, int sequence) {
     int first = sequence * batch.length();
     return digest(batch.length(), i -> batch.present(first + i) ? batch.input(first + i) : -1);
   }
 
-  private static VectorCache.Key digest(int count, IntUnaryOperator value) {
+  private static BlockStore.Key digest(int count, IntUnaryOperator value) {
     MessageDigest digest = Sha256.begin();
     ByteBuffer block = ByteBuffer.allocate(512);
     for (int i = 0; i < count; i++) {
@@ -136,7 +151,7 @@ final class TextFeatures implements FrozenFeatures {
       }
     }
     ByteBuffer bytes = ByteBuffer.wrap(digest.digest());
-    return new VectorCache.Key(bytes.getLong(), bytes.getLong());
+    return new BlockStore.Key(bytes.getLong(), bytes.getLong());
   }
 
   @Override

@@ -1,55 +1,53 @@
 package io.tributary.training.frozen;
 
-import java.io.IOException;
+import io.tributary.common.spill.BlockStore;
+import io.tributary.common.spill.WorkScope;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * The vectors of one frozen encoder. All engines of the process that compute alike share them, so
- * the bounds hold for any number of simulated sites. The first vectors lie on the heap, and the
- * others in a {@link VectorFile}. A full cache forgets the least recently used one.
+ * The vectors of one frozen encoder. A site saves them with its run. Elsewhere they lie in a
+ * temporary file, which all engines of the process that compute alike share.
  */
 final class VectorCache implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(VectorCache.class);
+  /** So many bytes of the first vectors need no file. */
   private static final int MAX_HEAP_BYTES = 16 << 20;
 
-  /** An entry of the index takes about 100 bytes, and all may take a sixteenth of the heap. */
-  private static final long MAX_VECTORS = Runtime.getRuntime().maxMemory() / 16 / 100;
+  private static final int ENTRY_BYTES = 100;
 
   /** Guarded by itself, as {@link #users} is. */
   private static final Map<Object, VectorCache> OPEN = new LinkedHashMap<>(16, 0.75f, true);
 
-  /** Jobs take turns at a site, and must not encode their records anew in each exchange. */
+  /** Jobs take turns, and must not encode their records anew in each exchange. */
   private static final int MAX_IDLE = 3;
 
-  /** A digest of all that the encoder reads of a record. */
-  record Key(long high, long low) {}
-
-  private final Map<Key, Integer> places = new LinkedHashMap<>(16, 0.75f, true);
-  private final float[][] heap;
-  private final VectorFile file;
-  private long maxVectors;
+  private final String variant;
+  private final Map<BlockStore.Key, float[]> heap = new ConcurrentHashMap<>();
+  private final AtomicLong heapRoom;
+  private final BlockStore temporary = BlockStore.temporary();
   private int users;
 
-  VectorCache(int onHeap, long maxVectors, VectorFile file) {
-    this.heap = new float[onHeap][];
-    this.maxVectors = maxVectors;
-    this.file = file;
+  VectorCache(String variant, int heapBytes) {
+    this.variant = variant;
+    this.heapRoom = new AtomicLong(heapBytes);
   }
 
-  /** Opens the cache of all encoders that equal this one, and discards long unused ones. */
-  static VectorCache of(Object encoder, int width) {
-    int onHeap = Math.max(1, MAX_HEAP_BYTES / Float.BYTES / width);
+  /**
+   * Opens the cache of all equal encoders, and discards long unused ones.
+   *
+   * @param variant tells apart the encoders of one job, in words that a restart does not change
+   */
+  static VectorCache of(Object model, Object... variant) {
+    String name = Arrays.toString(variant);
     synchronized (OPEN) {
       VectorCache cache =
-          OPEN.computeIfAbsent(
-              encoder, any -> new VectorCache(onHeap, MAX_VECTORS, new VectorFile(width)));
+          OPEN.computeIfAbsent(List.of(model, name), any -> new VectorCache(name, MAX_HEAP_BYTES));
       cache.users++;
       discardUnused(MAX_IDLE);
       return cache;
@@ -61,73 +59,42 @@ final class VectorCache implements AutoCloseable {
     synchronized (OPEN) {
       List<VectorCache> idle = OPEN.values().stream().filter(cache -> cache.users == 0).toList();
       List<VectorCache> old = idle.subList(0, Math.max(0, idle.size() - spared));
-      old.forEach(cache -> cache.file.close());
+      old.forEach(cache -> cache.temporary.close());
       OPEN.values().removeAll(old);
     }
   }
 
   /**
-   * Returns a record's vector, which nobody may change. Other threads go on while it is encoded.
+   * Returns the vectors of some records, which nobody may change. Other threads go on while they
+   * are encoded.
    */
-  float[] get(Key key, Supplier<float[]> encode) {
-    float[] vector = find(key);
-    if (vector == null) {
-      vector = encode.get();
-      keep(key, vector);
-    }
-    return vector;
-  }
-
-  /** The same without displacing any. A repeated scan would displace each just before its turn. */
-  float[] getInScan(Key key, Supplier<float[]> encode) {
-    return wants(key) ? get(key, encode) : Objects.requireNonNullElseGet(find(key), encode);
-  }
-
-  /** Whether the vector is missing, and would displace no other. */
-  synchronized boolean wants(Key key) {
-    return places.size() < maxVectors && !places.containsKey(key);
-  }
-
-  private synchronized float @Nullable [] find(Key key) {
-    Integer place = places.get(key);
-    if (place == null) {
-      return null;
-    }
-    try {
-      return place < heap.length ? heap[place] : file.read(place - heap.length, key.low());
-    } catch (IOException e) {
-      shrink(place, e);
-      return null;
-    }
-  }
-
-  private synchronized void keep(Key key, float[] vector) {
-    if (places.containsKey(key)) {
-      return;
-    }
-    int place = places.size();
-    if (place == maxVectors) {
-      place = places.remove(places.keySet().iterator().next());
-    }
-    try {
-      if (place < heap.length) {
-        heap[place] = vector;
+  float[] get(BlockStore.Key key, Supplier<float[]> encode) {
+    BlockStore store = store();
+    float[] vectors = held(store, key).or(() -> store.floats(key)).orElse(null);
+    if (vectors == null) {
+      vectors = encode.get();
+      if (store.equals(temporary)
+          && heapRoom.addAndGet(-ENTRY_BYTES - (long) Float.BYTES * vectors.length) >= 0) {
+        heap.put(key, vectors);
       } else {
-        file.write(place - heap.length, key.low(), vector);
+        store.put(key, vectors);
       }
-      places.put(key, place);
-    } catch (IOException e) {
-      shrink(place, e);
     }
+    return vectors;
   }
 
-  /** Goes on with the places before one at which the disk has failed. */
-  private void shrink(int failed, IOException cause) {
-    maxVectors = failed;
-    places.values().removeIf(place -> place >= failed);
-    LOG.warn(
-        "the temporary directory cannot hold the encoder's vectors ({}), so some records are encoded again in each round",
-        cause.getClass().getSimpleName());
+  /** Whether the vectors are missing, and could be kept. */
+  boolean wants(BlockStore.Key key) {
+    BlockStore store = store();
+    return held(store, key).isEmpty() && store.wants(key);
+  }
+
+  private Optional<float[]> held(BlockStore store, BlockStore.Key key) {
+    return Optional.ofNullable(store.equals(temporary) ? heap.get(key) : null);
+  }
+
+  private BlockStore store() {
+    return WorkScope.store("vectors", variant).orElse(temporary);
   }
 
   /** The vectors stay for the next engine, until {@link #discardUnused}. */

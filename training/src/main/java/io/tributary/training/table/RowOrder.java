@@ -1,7 +1,6 @@
 package io.tributary.training.table;
 
 import io.tributary.common.random.CounterRandom;
-import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
 /** The order in which a task reads rows, epoch after epoch. It depends on the seed alone. */
@@ -17,7 +16,7 @@ public final class RowOrder {
   }
 
   /** What draws the dropout of the same task: layer by layer, row by row, value by value. */
-  public static RandomGenerator dropout(long seed) {
+  public static CounterRandom dropout(long seed) {
     return new CounterRandom(seed, "dropout");
   }
 

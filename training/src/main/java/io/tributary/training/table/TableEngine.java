@@ -5,10 +5,12 @@ import io.tributary.common.job.AnswerSums;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.privacy.NoisySum;
+import io.tributary.common.random.CounterRandom;
 import io.tributary.common.tensor.Layout;
 import io.tributary.training.Evaluation;
 import io.tributary.training.ParameterUpdate;
 import io.tributary.training.RecordModel;
+import io.tributary.training.TrainingCheckpoint;
 import io.tributary.training.TrainingDivergedException;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.TrainingProgress;
@@ -113,7 +115,8 @@ public final class TableEngine implements AutoCloseable {
       long seed,
       TrainingProgress progress) {
     int size = local.batchSize();
-    TableNetwork network = shared("training", size, RowOrder.dropout(seed));
+    CounterRandom dropout = RowOrder.dropout(seed);
+    TableNetwork network = shared("training", size, dropout);
     float[] parameters = network.parameters;
 
     ParameterUpdate update =
@@ -126,11 +129,28 @@ public final class TableEngine implements AutoCloseable {
 
     int[] chosen = new int[size];
     ClassWeights classWeights = ClassWeights.of(local.classWeights(), classes);
-    double lossSum = 0;
+    TrainingCheckpoint checkpoint =
+        new TrainingCheckpoint(
+            local,
+            learningRate,
+            seed,
+            steps,
+            parameters,
+            fields -> {
+              update.store(fields);
+              dropout.seek(fields.whole(dropout.position()));
+            });
+    int done = checkpoint.resume();
+    if (done > 0) {
+      network.reload();
+    }
     for (int step = 1; step <= steps; step++, rowsLeft -= size) {
       int n = (int) Math.min(size, rowsLeft);
       chosen = n == size ? chosen : new int[n];
       order.draw(chosen);
+      if (step <= done) {
+        continue;
+      }
       rows.source().read(chosen, batch);
       double loss = meanLoss(network, batch, n, classWeights);
       if (!Double.isFinite(loss)) {
@@ -138,10 +158,10 @@ public final class TableEngine implements AutoCloseable {
       }
       update.apply(parameters, network.backward(n));
       network.reload();
-      lossSum += loss;
+      checkpoint.stepDone(step, loss);
       progress.stepDone(step, steps, loss);
     }
-    return new TrainingResult(parameters.clone(), rows.count(), steps, lossSum / steps);
+    return new TrainingResult(parameters.clone(), rows.count(), steps, checkpoint.meanLoss());
   }
 
   /**

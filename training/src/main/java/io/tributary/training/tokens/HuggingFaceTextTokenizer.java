@@ -3,6 +3,7 @@ package io.tributary.training.tokens;
 import ai.djl.huggingface.tokenizers.Encoding;
 import ai.djl.huggingface.tokenizers.HuggingFaceTokenizer;
 import ai.djl.huggingface.tokenizers.jni.CharSpan;
+import ai.djl.huggingface.tokenizers.jni.TokenizersLibrary;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.training.natives.TokenizerLibrary;
 import java.io.ByteArrayInputStream;
@@ -18,6 +19,7 @@ import java.util.stream.IntStream;
 /**
  * A Hugging Face {@code tokenizer.json}, run by the original native library through DJL. The file
  * is all that counts: nothing is fetched, and equal files give equal tokens on every machine.
+ * Several threads may encode at once.
  */
 public final class HuggingFaceTextTokenizer implements TextTokenizer {
   /** Most characters of one text: the native library keeps about 200 bytes for each token. */
@@ -38,7 +40,7 @@ public final class HuggingFaceTextTokenizer implements TextTokenizer {
     this.file = file;
     Encoding around = tokenizer.encode("a", true, false);
     long[] special = around.getSpecialTokenMask();
-    int[] ids = checked(around);
+    int[] ids = checked(around.getIds());
     int before = 0;
     while (before < ids.length && special[before] == 1) {
       before++;
@@ -102,10 +104,16 @@ public final class HuggingFaceTextTokenizer implements TextTokenizer {
 
   @Override
   public int[] encode(String text) {
-    return checked(encoding(text));
+    // An Encoding would also copy each token's text and place.
+    long encoding = TokenizersLibrary.LIB.encode(tokenizer.getHandle(), bounded(text), false);
+    try {
+      return checked(TokenizersLibrary.LIB.getTokenIds(encoding));
+    } finally {
+      TokenizersLibrary.LIB.deleteEncoding(encoding);
+    }
   }
 
-  private Encoding encoding(String text) {
+  private static String bounded(String text) {
     if (text.length() > MAX_TEXT) {
       throw new IllegalArgumentException(
           "a text has "
@@ -114,12 +122,11 @@ public final class HuggingFaceTextTokenizer implements TextTokenizer {
               + MAX_TEXT
               + " are tokenized at once: cut it into lines");
     }
-    return tokenizer.encode(text, false, false);
+    return text;
   }
 
   /** Ids index a model's rows, so one beyond the vocabulary must not leave this class. */
-  private int[] checked(Encoding encoding) {
-    long[] wide = encoding.getIds();
+  private int[] checked(long[] wide) {
     int[] ids = new int[wide.length];
     for (int i = 0; i < ids.length; i++) {
       if (wide[i] < 0 || wide[i] >= file.vocabularySize()) {
@@ -179,8 +186,8 @@ public final class HuggingFaceTextTokenizer implements TextTokenizer {
 
   @Override
   public List<LocatedToken> locate(String text) {
-    Encoding encoding = encoding(text);
-    int[] ids = checked(encoding);
+    Encoding encoding = tokenizer.encode(bounded(text), false, false);
+    int[] ids = checked(encoding.getIds());
     CharSpan[] spans = encoding.getCharTokenSpans();
     // The library counts code points.
     int[] indices =
@@ -200,7 +207,7 @@ public final class HuggingFaceTextTokenizer implements TextTokenizer {
   @Override
   public List<PairPart> pairTemplate() {
     Encoding pair = tokenizer.encode("a", "a", true, false);
-    int[] ids = checked(pair);
+    int[] ids = checked(pair.getIds());
     int textLength = encode("a").length;
     List<PairPart> parts = new ArrayList<>();
     int text = PairPart.FIRST;

@@ -11,6 +11,7 @@ import io.tributary.common.store.Json;
 import io.tributary.training.chat.Message.Role;
 import io.tributary.training.decode.ByteText;
 import io.tributary.training.engine.TokenBatch;
+import io.tributary.training.examples.EncodedRecords;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.tokens.ByteTokenizer;
 import io.tributary.training.tokens.ByteVocabulary;
@@ -62,7 +63,19 @@ class ChatExamplesTest {
         ChatEncoder.of(
             TokenizerFile.of(Path.of("tokenizer.json"), Json.MAPPER.writeValueAsBytes(words)),
             format)) {
-      return new ChatExamples(conversations.size(), conversations::get, encoder, context);
+      return new ChatExamples(
+          new EncodedRecords(
+              "",
+              conversations.stream()
+                  .map(
+                      each ->
+                          new EncodedRecords.Input(
+                              1, () -> ChatExamples.encode(each, encoder, context)))
+                  .iterator(),
+              0),
+          conversations::get,
+          encoder,
+          context);
     }
   }
 

@@ -18,7 +18,7 @@ class ContinuedExamplesTest {
     ExampleSource all = new ExampleSource.Of(8, examples, examples, 1);
     TokenBatch batch = TokenBatch.of(TransformerConfig.preset("gpt-tiny"), perRound);
     for (long round = 0; round < rounds; round++) {
-      ExampleSource part = ContinuedExamples.of(all, 5, round * perRound, perRound);
+      ExampleSource part = new ContinuedExamples(all, 5, round * perRound, perRound);
       assertThat(part.trainingCount()).isEqualTo(size);
       new BatchStream(part, round).fill(batch, perRound);
     }

@@ -13,9 +13,6 @@ import io.tributary.training.examples.LabelledExamples;
 import io.tributary.training.examples.LabelledTexts;
 import io.tributary.training.examples.TextTokens;
 import io.tributary.training.examples.TokenMarks;
-import java.util.Collections;
-import java.util.IdentityHashMap;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class FrozenFeaturesTest {
@@ -29,8 +26,7 @@ class FrozenFeaturesTest {
 
   /** A vector that comes from the heap is the same array as before. */
   private static FrozenFeatures features(int vectors) {
-    return new TextFeatures(
-        CONFIG, encoder -> new VectorCache(vectors, vectors, new VectorFile(4)));
+    return new TextFeatures(CONFIG, encoder -> new VectorCache("", 128 * vectors));
   }
 
   private static FrozenFeatures shared(long seed) {
@@ -66,7 +62,8 @@ class FrozenFeaturesTest {
     try (FrozenFeatures features = features(1)) {
       features.use(TinyModel.weights(CONFIG, 1));
       float[] alone = features.of(batch(1, "hello"), 0);
-      float[] unused = features.of(batch(1, "other"), 0);
+      features.use(TinyModel.weights(CONFIG, 2)); // which empties the cache
+      features.use(TinyModel.weights(CONFIG, 1));
       assertThat(features.of(batch(3, "a", "bc", "hello"), 2)).isEqualTo(alone).isNotSameAs(alone);
     }
   }
@@ -95,19 +92,6 @@ class FrozenFeaturesTest {
   }
 
   @Test
-  void keepsNoMoreThanItMayAndTheLatestUsed() {
-    try (FrozenFeatures features = features(3)) {
-      features.use(TinyModel.weights(CONFIG, 1));
-      Set<float[]> encoded = Collections.newSetFromMap(new IdentityHashMap<>());
-      for (String text : new String[] {"a", "b", "c", "a", "d", "e", "a", "f", "g", "a"}) {
-        encoded.add(features.of(batch(1, text), 0));
-      }
-      assertThat(encoded).as("a was always among the latest").hasSize(7);
-      assertThat(encoded.add(features.of(batch(1, "e"), 0))).as("e was displaced").isTrue();
-    }
-  }
-
-  @Test
   void sitesShareTheVectorsOfEqualEncodersUntilTheLastOneCloses() {
     TokenBatch hello = batch(1, "hello");
     float[] vector;
@@ -131,8 +115,7 @@ class FrozenFeaturesTest {
     }
     Examples examples = new LabelledExamples(texts, TokenMarks.BYTES, 6, 0.25, 1).training(0, 0);
     for (int room : new int[] {3, 99}) {
-      try (VectorFile file = new VectorFile(4);
-          FrozenFeatures cached = new TextFeatures(CONFIG, any -> new VectorCache(1, room, file));
+      try (FrozenFeatures cached = features(room);
           FrozenFeatures fresh = features(1)) {
         fresh.use(TinyModel.weights(CONFIG, 1));
         cached.use(TinyModel.weights(CONFIG, 1));

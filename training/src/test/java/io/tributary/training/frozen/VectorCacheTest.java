@@ -2,12 +2,9 @@ package io.tributary.training.frozen;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
-import java.io.RandomAccessFile;
+import io.tributary.common.spill.BlockStore;
 import java.util.Arrays;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -22,7 +19,7 @@ class VectorCacheTest {
       Arrays.fill(vector, record + 0.1f);
       float[] found =
           cache.get(
-              new VectorCache.Key(0, record),
+              new BlockStore.Key(0, record),
               () -> {
                 encoded.incrementAndGet();
                 return vector.clone();
@@ -54,33 +51,20 @@ class VectorCacheTest {
   }
 
   @Test
-  void threadsThatDisplaceEachOthersVectorsGetTheirOwnAndTheFileStaysBounded() throws IOException {
-    try (VectorFile file = new VectorFile(3)) {
-      VectorCache cache = new VectorCache(2, 7, file);
-      Runnable work = () -> read(cache, 3, IntStream.range(0, 500).map(i -> i * i % 23).toArray());
-      CompletableFuture<Void> other = CompletableFuture.runAsync(work);
-      work.run();
-      other.join();
-      assertThat(file.at(0).length()).isEqualTo(5L * 3 * Float.BYTES);
-    }
-  }
-
-  @Test
-  void aRepeatedScanEncodesAgainOnlyWhatDoesNotFit() {
-    try (VectorFile file = new VectorFile(1)) {
-      VectorCache cache = new VectorCache(2, 7, file);
-      for (int i = 0; i < 30; i++) {
-        cache.getInScan(
-            new VectorCache.Key(0, i % 10), () -> new float[] {encoded.incrementAndGet()});
-      }
-      assertThat(encoded).hasValue(10 + 3 + 3);
-    }
+  void threadsGetTheirOwnVectorsAndNoScanEncodesAgainHoweverSmallTheHeap() {
+    VectorCache cache = new VectorCache("", 300);
+    Runnable work = () -> read(cache, 3, IntStream.range(0, 500).toArray());
+    CompletableFuture<Void> other = CompletableFuture.runAsync(work);
+    work.run();
+    other.join();
+    encoded.set(0);
+    work.run();
+    assertThat(encoded).hasValue(0);
   }
 
   @Test
   void anInterruptedTaskLosesNoVector() {
-    try (VectorFile file = new VectorFile(3)) {
-      VectorCache cache = new VectorCache(1, 9, file);
+    try (VectorCache cache = new VectorCache("", 0)) {
       read(cache, 3, 0, 1);
       Thread.currentThread().interrupt();
       try {
@@ -91,45 +75,5 @@ class VectorCacheTest {
       read(cache, 3, 0, 1, 2);
       assertThat(encoded).hasValue(3);
     }
-  }
-
-  @Test
-  void aDiskThatFailsCostsOnlyTime() {
-    AtomicInteger room = new AtomicInteger(2);
-    try (VectorFile file =
-        new VectorFile(3) {
-          @Override
-          RandomAccessFile at(int place) throws IOException {
-            if (place >= room.get()) {
-              throw new IOException("no space left");
-            }
-            return super.at(place);
-          }
-        }) {
-      VectorCache cache = new VectorCache(1, 9, file);
-      read(cache, 3, 0, 1, 2, 3, 0, 1, 2);
-      assertThat(encoded).as("what fitted has stayed").hasValue(4);
-      room.set(0);
-      read(cache, 3, 1, 1, 2, 2);
-      assertThat(encoded).as("the heap still serves").hasValue(6);
-    }
-  }
-
-  @Test
-  void equalValuesLookDifferentOnDiskInEveryRecordAndFile() throws IOException {
-    Set<Long> stored = new HashSet<>();
-    for (int run = 0; run < 2; run++) {
-      try (VectorFile file = new VectorFile(4)) {
-        VectorCache cache = new VectorCache(1, 9, file);
-        for (int record = 0; record < 3; record++) {
-          cache.get(new VectorCache.Key(0, record), () -> new float[4]);
-        }
-        RandomAccessFile raw = file.at(0);
-        for (int i = 0; i < 4; i++) {
-          stored.add(raw.readLong());
-        }
-      }
-    }
-    assertThat(stored).hasSize(8).doesNotContain(0L);
   }
 }

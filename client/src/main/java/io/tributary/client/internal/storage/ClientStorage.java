@@ -7,6 +7,7 @@ import io.tributary.client.internal.home.ModelDownload;
 import io.tributary.client.internal.home.Outbox;
 import io.tributary.client.internal.home.RowSample;
 import io.tributary.client.internal.home.StoredResults;
+import io.tributary.client.internal.home.WorkDirectory;
 import io.tributary.client.internal.log.LogFollower;
 import io.tributary.client.internal.log.ReceiptStore;
 import io.tributary.client.internal.log.SiteLog;
@@ -18,6 +19,7 @@ import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.TrainingTask;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TableConfig;
+import io.tributary.common.spill.WorkScope;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Digest;
@@ -29,6 +31,7 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a client keeps: on its disk in a {@link HomeStorage}, where it outlives the process, or for
@@ -86,6 +89,17 @@ public interface ClientStorage {
   /** The answers to a run's repeated tasks; empty in a simulation, whose seeds are not secret. */
   default Optional<StoredResults> results(String run) {
     return Optional.empty();
+  }
+
+  /** What saves long work against a restart; empty in a simulation. */
+  default Optional<WorkDirectory> work() {
+    return Optional.empty();
+  }
+
+  /** Does a task's work, or examines a job, where that is saved. The run is null for a check. */
+  default <T, E extends Exception> T saving(
+      JobSpec job, @Nullable String run, String task, WorkScope.Body<T, E> body) throws E {
+    return work().isPresent() ? work().get().scope(job.name(), run, task).run(body) : body.run();
   }
 
   /** A job has ended without a model. */

@@ -13,6 +13,7 @@ import io.tributary.client.internal.home.RowSample;
 import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.home.StoredResults;
 import io.tributary.client.internal.home.SumTerms;
+import io.tributary.client.internal.home.WorkDirectory;
 import io.tributary.client.internal.log.LogFollower;
 import io.tributary.client.internal.log.NewestEvidence;
 import io.tributary.client.internal.log.ReceiptStore;
@@ -66,6 +67,7 @@ public final class HomeStorage implements ClientStorage {
   private final Outbox outbox;
   private final ReceiptStore receipts;
   private final SiteLog log;
+  private final WorkDirectory work;
   private final SpendAccount account;
   private final WireLimits limits;
   private final StatementVerifier verifier;
@@ -84,6 +86,7 @@ public final class HomeStorage implements ClientStorage {
     this.limits = limits;
     this.verifier = verifier;
     this.home = home;
+    this.work = new WorkDirectory(home.work(), clock);
     this.models = new ModelCache(home.models(), clock);
     this.outbox = new Outbox(home.outbox(), limits);
     this.receipts = new ReceiptStore(home.receipts(), site, verifier);
@@ -172,6 +175,11 @@ public final class HomeStorage implements ClientStorage {
   @Override
   public Optional<StoredResults> results(String run) {
     return Optional.of(run).filter(TaskId::isRunId).map(home::results).map(StoredResults::new);
+  }
+
+  @Override
+  public Optional<WorkDirectory> work() {
+    return Optional.of(work);
   }
 
   @Override

@@ -44,8 +44,8 @@ public final class ClientTask {
     record ReceivingBase(TaskOffer offer, BaseModel base, ModelDownload download)
         implements State {}
 
-    /** The offer waits until the site's changed data has been read. */
-    record Reading(TaskOffer offer, Manifest model) implements State {}
+    /** The offer waits until the site's changed data has been read, or is tokenized for it. */
+    record Reading(TaskOffer offer, Manifest model, boolean prepares) implements State {}
 
     /** The model is not whole yet. */
     record Receiving(TaskOrder order, ModelDownload download) implements State {}

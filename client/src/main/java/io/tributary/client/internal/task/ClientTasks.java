@@ -46,6 +46,7 @@ import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireConnection;
 import io.tributary.common.wire.v1.BaseOffer;
 import io.tributary.common.wire.v1.CheckRequest;
+import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.JobNews;
 import io.tributary.common.wire.v1.LogEntries;
 import io.tributary.common.wire.v1.OutcomeCode;
@@ -141,6 +142,7 @@ public final class ClientTasks {
   private long awaitedSinceMillis;
   private long bytesSentAtLastCheck;
   private CompletableFuture<Void> transfer; // of the update's chunks, while they go out
+  private final Map<CheckRequest, Long> checks = new LinkedHashMap<>(); // that wait, since when
   private boolean useful;
   private String refusalByBudget;
 
@@ -238,6 +240,7 @@ public final class ClientTasks {
   /** The connection of the moment is gone, or about to go: nothing more is said on it. */
   public void disconnected() {
     consent.disconnected();
+    checks.clear();
     waitingOffer = null;
     forget();
     connection = null;
@@ -281,6 +284,13 @@ public final class ClientTasks {
 
   /** Acts on data that has been read or mended meanwhile. Cheap while nothing waits for that. */
   public void lookAgain() {
+    checks
+        .entrySet()
+        .removeIf(
+            check ->
+                answered(
+                    check.getKey(),
+                    ports.clock().millis() - check.getValue() < TaskAdmission.ANSWER_MILLIS));
     if (consent.lookAgain()) {
       reconsider();
     }
@@ -453,10 +463,19 @@ public final class ClientTasks {
 
   /** Answers whether this site could take part in a job; the task at hand goes on. */
   public void check(CheckRequest request) {
-    connection.send(
+    if (!answered(request, checks.size() < MAX_ASKED)) {
+      checks.put(request, ports.clock().millis());
+    }
+  }
+
+  private boolean answered(CheckRequest request, boolean mayWait) {
+    Optional<Envelope> answer =
         admission.answer(
             request,
-            consent.objection(request.getJobJson().toByteArray(), !request.getTentative())));
+            consent.objection(request.getJobJson().toByteArray(), !request.getTentative()),
+            mayWait);
+    answer.ifPresent(connection::send);
+    return answer.isPresent();
   }
 
   // ---- the offer and its model ----
@@ -568,10 +587,12 @@ public final class ClientTasks {
   }
 
   private void answer(ClientTask task, Manifest model) {
-    if (task.state instanceof State.Reading) {
+    if (task.state instanceof State.Reading waits) {
       if (task.declinedJob) { // the coordinator repeats its offer when this site is ready
         drop(Level.INFO, "this site is still reading its data");
         forget();
+      } else if (waits.prepares()) {
+        connection.send(ClientMessages.progress(task.id, 0, 0));
       }
       return;
     }
@@ -644,8 +665,12 @@ public final class ClientTasks {
         startWork(task, order, download);
       }
     } catch (TaskRefusedException e) {
+      if (Outlook.PREPARING.isThatOf(e)) {
+        task.state = new State.Reading(offer, model, true);
+        return;
+      }
       if (Outlook.READING.isThatOf(e)) {
-        task.state = new State.Reading(offer, model);
+        task.state = new State.Reading(offer, model, false);
       } else {
         refuse(task, e.getMessage());
       }
@@ -781,10 +806,16 @@ public final class ClientTasks {
         control -> {
           beforeWork.accept(order);
           try {
-            return switch (order.id().kind()) {
-              case TRAIN -> new State.UpdateReady(training.train(order, model, control));
-              case EVALUATE -> new State.ReportReady(training.evaluate(order, model, control));
-            };
+            return storage.saving(
+                order.terms().job(),
+                order.id().runId(),
+                order.inputs(),
+                () ->
+                    switch (order.id().kind()) {
+                      case TRAIN -> new State.UpdateReady(training.train(order, model, control));
+                      case EVALUATE ->
+                          new State.ReportReady(training.evaluate(order, model, control));
+                    });
           } catch (Outbox.ChangedException damage) {
             agentThread.execute(() -> damaged(task, "model", damage));
             throw new TaskCancelledException(order.id().toString());

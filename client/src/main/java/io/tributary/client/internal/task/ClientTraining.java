@@ -239,6 +239,7 @@ public final class ClientTraining {
 
   /** No task of this run will be repeated. */
   void deleteResults(String run) {
+    storage.work().ifPresent(work -> work.delete(run));
     Optional<StoredResults> results = storage.results(run);
     try {
       if (results.isPresent()) {

@@ -27,6 +27,9 @@ import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.PrivateData;
 import io.tributary.client.train.TaskRefusedException;
+import io.tributary.client.train.internal.data.Datasets;
+import io.tributary.common.base.FittedRounds;
+import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
@@ -75,11 +78,17 @@ public final class TaskAdmission implements JobExaminer {
    */
   private static final long JUST_READ_MILLIS = 60_000;
 
+  /** How long an answer waits for tokens. A coordinator waits 7 seconds for that to a check. */
+  static final long ANSWER_MILLIS = 3_000;
+
   private final SiteSetup setup;
   private final SiteDatasets datasets;
   private final Clock clock;
   private final LocalTrainer trainer;
   private final Function<TransformerConfig, MemoryNeed> memoryNeed;
+  private final Function<JobSpec, Optional<SiteData>> data;
+  private final Map<String, Long> examinedMillis = RecentKeys.map(); // first, by run
+
   private final ClientStorage storage;
   private final AnalysisHistory history;
   private final SpendAccount account;
@@ -94,6 +103,7 @@ public final class TaskAdmission implements JobExaminer {
       SiteDatasets datasets,
       LocalTrainer trainer,
       Function<TransformerConfig, MemoryNeed> memoryNeed,
+      Function<JobSpec, Optional<SiteData>> data,
       ClientStorage storage,
       AnalysisHistory history,
       Clock clock) {
@@ -103,6 +113,7 @@ public final class TaskAdmission implements JobExaminer {
     this.setup = setup;
     this.trainer = trainer;
     this.memoryNeed = memoryNeed;
+    this.data = data;
     this.storage = storage;
     this.account = storage.account(setup.site());
   }
@@ -247,12 +258,16 @@ public final class TaskAdmission implements JobExaminer {
     if (account.governs(job)) {
       return new UpdateTerms(
           privateTerms(
-              job, datasets.policyFor(job), setup.training(), () -> records(job, trainer), account),
+              job,
+              datasets.policyFor(job),
+              setup.training(),
+              () -> storage.saving(job, run, "", () -> records(job, trainer)),
+              account),
           setup.limits());
     }
     // An evaluation is the same for every choice.
     JobSpec here = trains ? TrainingChoices.chosen(setup.training(), job) : job;
-    LocalPlan plan = guarded(here, () -> plan(run, here));
+    LocalPlan plan = guarded(here, () -> storage.saving(job, run, "", () -> plan(run, here)));
     if (trains) {
       PolicyChecks.objectionToSteps(datasets.policyFor(job), plan.steps() * job.passes())
           .ifPresent(TaskAdmission::refuseFor);
@@ -278,8 +293,10 @@ public final class TaskAdmission implements JobExaminer {
    * Says whether this site would train a job, by the rules by which it takes a task.
    *
    * @param objection of its steward, its quiet hours or its file, which spares reading the data
+   * @return empty if it may wait, and its texts are still being tokenized
    */
-  Envelope answer(CheckRequest request, Optional<SiteConsent.Answer> objection) {
+  Optional<Envelope> answer(
+      CheckRequest request, Optional<SiteConsent.Answer> objection, boolean mayWait) {
     byte[] jobJson = request.getJobJson().toByteArray();
     try {
       JobSpec job = JobSpec.fromJson(jobJson);
@@ -287,30 +304,65 @@ public final class TaskAdmission implements JobExaminer {
           PolicyChecks.exceedsALimit(datasets.policyFor(job), job)
               ? Obstacle.OBSTACLE_LIMIT
               : Obstacle.OBSTACLE_OTHER;
+      SiteCheck check;
       if (objection.isPresent()) {
-        return ClientMessages.checked(
-            request.getId(),
-            new SiteCheck(null, objection.get().reason()),
+        check = new SiteCheck(null, objection.get().reason());
+        obstacle =
             objection.get().verdict() == Verdict.VERDICT_REFUSES
                 ? obstacle
-                : Obstacle.OBSTACLE_PASSING);
+                : Obstacle.OBSTACLE_PASSING;
+      } else {
+        // A trainer cannot tell a check of its records from a task, and would keep them for the
+        // next check.
+        boolean reloads = account.governs(job) && !begun.containsValue(Digest.sha256(jobJson));
+        Checked checked = checked(null, job, reloads);
+        if (checked.preparing() && mayWait) {
+          return Optional.empty();
+        }
+        check = checked.check();
+        obstacle =
+            checked.tooManySteps()
+                ? Obstacle.OBSTACLE_LIMIT
+                : checked.kind() == Kind.READING ? Obstacle.OBSTACLE_PASSING : obstacle;
+        LOG.info(
+            "job={} the coordinator asks whether this site could take part: {}",
+            job.name(),
+            check.refusal() == null ? "yes" : OneLine.of("no, " + check.refusal()));
       }
-      // A trainer cannot tell a check of its records from a task, and would keep them for the next
-      // check.
-      boolean reloads = account.governs(job) && !begun.containsValue(Digest.sha256(jobJson));
-      Checked checked = checked(null, job, reloads);
-      SiteCheck check = checked.check();
-      LOG.info(
-          "job={} the coordinator asks whether this site could take part: {}",
-          job.name(),
-          check.refusal() == null ? "yes" : OneLine.of("no, " + check.refusal()));
-      return ClientMessages.checked(
-          request.getId(), check, checked.tooManySteps() ? Obstacle.OBSTACLE_LIMIT : obstacle);
+      Envelope.Builder answer =
+          ClientMessages.checked(request.getId(), check, obstacle).toBuilder();
+      if (check.refusal() == null || obstacle != Obstacle.OBSTACLE_OTHER) {
+        answer.getCheckAnswerBuilder().setRoughExamples(roughExamples(job, objection));
+      }
+      return Optional.of(answer.build());
     } catch (UserErrorException
         | IllegalArgumentException
         | ArithmeticException e) { // of the job alone
-      return ClientMessages.checked(
-          request.getId(), new SiteCheck(null, OneLine.of(e)), Obstacle.OBSTACLE_OTHER);
+      return Optional.of(
+          ClientMessages.checked(
+              request.getId(), new SiteCheck(null, OneLine.of(e)), Obstacle.OBSTACLE_OTHER));
+    }
+  }
+
+  /** Before a steward has approved, the size leaves only if the policy says so. */
+  private long roughExamples(JobSpec job, Optional<SiteConsent.Answer> objection) {
+    SitePolicy policy = datasets.policyFor(job);
+    boolean tells =
+        objection.filter(answer -> answer.verdict() != Verdict.VERDICT_RESTS).isPresent()
+            ? Boolean.TRUE.equals(policy.statistics())
+            : PolicyChecks.givesStatistics(policy);
+    if (!tells
+        || !TunedDefaults.followsData(job)
+        || account.governs(job)
+        || objection(job).isPresent()) {
+      return 0;
+    }
+    try {
+      return data.apply(job)
+          .map(own -> FittedRounds.rounded(Datasets.atSite(job, own, true).roughExamples()))
+          .orElse(0L);
+    } catch (TaskRefusedException toldByTheCheck) {
+      return 0;
     }
   }
 
@@ -331,7 +383,15 @@ public final class TaskAdmission implements JobExaminer {
       return new Finding(Kind.NOT_ASKED, objection(job).orElseThrow());
     }
     boolean keepsRows = job.analysis() == null ? begun.containsKey(run) : history.has(run);
-    return keepsRows && objection(job).isEmpty() ? Finding.FITS : checked(run, job, true).finding();
+    if (keepsRows && objection(job).isEmpty()) {
+      return Finding.FITS;
+    }
+    long since = examinedMillis.computeIfAbsent(run, any -> clock.millis());
+    Checked checked = checked(run, job, true);
+    // A job would start without a site that is silent for long. Its first task can still decline.
+    return checked.preparing() && clock.millis() - since >= ANSWER_MILLIS
+        ? Finding.FITS
+        : checked.finding();
   }
 
   /** Whether the cause for which a task was not admitted rules its whole job out. */
@@ -352,12 +412,18 @@ public final class TaskAdmission implements JobExaminer {
   }
 
   /** The answer to {@code job check}, with what it means for a run. */
-  private record Checked(SiteCheck check, Kind kind, boolean tooManySteps) {
+  private record Checked(SiteCheck check, Kind kind, RuntimeException refusalOrNull) {
+    boolean tooManySteps() {
+      return refusalOrNull != null && Outlook.TOO_MANY_STEPS.isThatOf(refusalOrNull);
+    }
+
+    boolean preparing() {
+      return refusalOrNull != null && Outlook.PREPARING.isThatOf(refusalOrNull);
+    }
+
     static Checked refused(RuntimeException refusal, Kind otherwise) {
       return new Checked(
-          new SiteCheck(null, refusal.getMessage()),
-          kindOf(refusal, otherwise),
-          Outlook.TOO_MANY_STEPS.isThatOf(refusal));
+          new SiteCheck(null, refusal.getMessage()), kindOf(refusal, otherwise), refusal);
     }
 
     /** A passing trouble is left to the tasks, which are tried again. */
@@ -365,7 +431,7 @@ public final class TaskAdmission implements JobExaminer {
       if (Outlook.PASSING.isThatOf(refusal)) {
         return Kind.FITS;
       }
-      if (Outlook.READING.isThatOf(refusal)) {
+      if (Outlook.READING.isThatOf(refusal) || Outlook.PREPARING.isThatOf(refusal)) {
         return Kind.READING;
       }
       if (Outlook.UNSUITED.isThatOf(refusal)) {
@@ -412,7 +478,7 @@ public final class TaskAdmission implements JobExaminer {
   }
 
   private void noteWait(JobSpec job, TaskRefusedException refusal) {
-    if (Outlook.READING.isThatOf(refusal)) {
+    if (Outlook.READING.isThatOf(refusal) || Outlook.PREPARING.isThatOf(refusal)) {
       waitedMillis.put(job.name(), clock.millis());
     }
   }
@@ -430,10 +496,15 @@ public final class TaskAdmission implements JobExaminer {
     }
     SitePolicy policy = datasets.policyFor(job);
     Checked checked =
-        account.governs(job)
-            ? checkedPrivately(
-                run, publishedRounds(run), job, policy, setup.training(), trainer, account)
-            : checkedPlainly(run, job, policy, setup.training(), trainer, history);
+        storage.saving(
+            job,
+            run,
+            "",
+            () ->
+                account.governs(job)
+                    ? checkedPrivately(
+                        run, publishedRounds(run), job, policy, setup.training(), trainer, account)
+                    : checkedPlainly(run, job, policy, setup.training(), trainer, history));
     if (checked.kind() == Kind.READING) {
       waitedMillis.put(job.name(), clock.millis());
     }
@@ -485,7 +556,7 @@ public final class TaskAdmission implements JobExaminer {
               : new SiteCheck(
                   null, found.missingColumns(), Map.of(), found.otherUnits(), found.refusal());
       Kind unfit = found.missingColumns().isEmpty() ? Kind.UNFIT_RECORDS : Kind.UNFIT;
-      return new Checked(told, found.refusal() == null ? Kind.FITS : unfit, false);
+      return new Checked(told, found.refusal() == null ? Kind.FITS : unfit, null);
     } catch (TaskRefusedException e) {
       return Checked.refused(e, Kind.UNFIT_RECORDS);
     }
@@ -536,7 +607,7 @@ public final class TaskAdmission implements JobExaminer {
           new SiteCheck(
               (long) data.records().count(), data.missingColumns(), Map.of(), List.of(), null);
       account.check(run, roundsBehind, privateTerms(job, policy, training, () -> data, account));
-      return new Checked(check, Kind.FITS, false);
+      return new Checked(check, Kind.FITS, null);
     } catch (TaskRefusedException | UserErrorException e) {
       // Once the records are counted, a refusal may tell their number.
       boolean tellsCount =
@@ -544,7 +615,7 @@ public final class TaskAdmission implements JobExaminer {
       return new Checked(
           Kinds.with(check, "refusal", e.getMessage()),
           Checked.kindOf(e, tellsCount ? Kind.UNFIT_RECORDS : Kind.UNFIT),
-          Outlook.TOO_MANY_STEPS.isThatOf(e));
+          e);
     }
   }
 

@@ -12,6 +12,7 @@ import io.tributary.common.program.RoundStep;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.TaskId;
+import java.util.List;
 
 /**
  * A task that this site has taken on: valid, and within its policy.
@@ -94,6 +95,11 @@ public record TaskOrder(
   public TaskOrder trainedOn(long examples) {
     return new TaskOrder(
         id, jobDigest, model, terms.trainedOn(examples), masking, context, oldMetrics, stage);
+  }
+
+  /** Names what is to be computed, alike in all attempts. */
+  public String inputs() {
+    return List.of(id.kind(), id.round(), stage, jobDigest.hex(), model.digest().hex()).toString();
   }
 
   /** Returns the step of a training task. */

@@ -92,7 +92,18 @@ final class JobStatuses {
 
   JobDetails details(String name) {
     JobRow job = views.named(name);
-    return views.details(job, withAbsent(views.of(job)), statusOf(job));
+    JobDetails details = views.details(job, withAbsent(views.of(job)), statusOf(job));
+    return active
+        .find(job.runId())
+        .filter(any -> !job.state().isEnded())
+        .flatMap(live -> live.runner().forecast())
+        .map(
+            forecast ->
+                Kinds.with(
+                    details,
+                    "notes",
+                    Stream.concat(Stream.of(forecast), details.notes().stream()).toList()))
+        .orElse(details);
   }
 
   /** Of the oldest job at work, or else of the newest job. */

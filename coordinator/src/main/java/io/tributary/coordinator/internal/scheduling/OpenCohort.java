@@ -112,8 +112,7 @@ final class OpenCohort {
     return Submission.withCohort(job, cohort, Math.min(cohort, quorum));
   }
 
-  private static boolean losesASite(
-      Map<String, Willingness> before, Map<String, Willingness> after) {
+  static boolean losesASite(Map<String, Willingness> before, Map<String, Willingness> after) {
     return before.entrySet().stream()
         .anyMatch(
             site -> {

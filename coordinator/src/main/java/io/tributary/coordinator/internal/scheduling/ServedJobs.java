@@ -318,7 +318,7 @@ public final class ServedJobs implements Jobs {
       return add(given, ownUser());
     }
     JobRow row = known.get();
-    Submission settled = given.settledAs(row.spec().round());
+    Submission settled = given.settledAs(row.spec().round()).withRounds(row.spec().rounds());
     JobSpec job = settled.job();
     List<JobSpec> fallbacks = settled.fallbacks().stream().map(StatedTimes::unmarked).toList();
     if (!fallbacks.contains(row.spec())

@@ -1,7 +1,9 @@
 package io.tributary.coordinator.internal.scheduling;
 
 import io.tributary.common.audit.Audit;
+import io.tributary.common.base.FittedRounds;
 import io.tributary.common.base.Submission;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.older.KnownFallbacks;
@@ -21,7 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -59,8 +60,8 @@ final class SharedDefaults {
   private final long startedMillis;
   private final Map<String, Wait> waits = new HashMap<>(); // by run
   private final Map<String, CompletableFuture<JobSpec>> polls = new HashMap<>(); // by run
-  private Function<JobSpec, CompletableFuture<SortedMap<String, Willingness>>> poll =
-      job -> CompletableFuture.completedFuture(new TreeMap<>());
+  private Function<JobSpec, CompletableFuture<Poll>> poll =
+      job -> CompletableFuture.completedFuture(new Poll());
 
   SharedDefaults(
       Path home,
@@ -93,7 +94,7 @@ final class SharedDefaults {
   }
 
   /** Names who asks the sites. It must answer on the owner's thread. */
-  void pollBy(Function<JobSpec, CompletableFuture<SortedMap<String, Willingness>>> sites) {
+  void pollBy(Function<JobSpec, CompletableFuture<Poll>> sites) {
     poll = sites;
   }
 
@@ -129,8 +130,16 @@ final class SharedDefaults {
 
   /** Returns a queued job as it is to run; empty while it must wait. */
   Optional<JobRow> settle(JobRow row) {
-    Submission submission = stored.of(row);
-    if ((submission.fallbacks().isEmpty() && !submission.takesAllSites())
+    Submission submission =
+        Kinds.with(
+            stored.of(row),
+            "stated",
+            membership.isDeployed() && row.spec().model().base() != null
+                ? stored.stated(row)
+                : Optional.empty());
+    if ((submission.fallbacks().isEmpty()
+            && !submission.takesAllSites()
+            && !hasOpenRounds(submission))
         || ledger.head(row.runId()).isPresent()
         || !ledger.answers(row.runId()).isEmpty()) {
       return Optional.of(row);
@@ -146,7 +155,7 @@ final class SharedDefaults {
     if (found.isEmpty()) {
       return Optional.empty();
     }
-    Submission settled = submission.settledAs(found.get().round());
+    Submission settled = submission.settledAs(found.get().round()).withRounds(found.get().rounds());
     List<JobSpec> known = allKnownToAll(settled);
     JobSpec chosen = known.contains(found.get()) ? found.get() : known.get(0);
     if (!chosen.equals(row.spec())) {
@@ -162,10 +171,16 @@ final class SharedDefaults {
   private Optional<JobSpec> polled(JobRow row, Submission submission) {
     CompletableFuture<JobSpec> answer = polls.get(row.runId());
     if (answer == null) {
-      Map<JobSpec, CompletableFuture<SortedMap<String, Willingness>>> asked = new HashMap<>();
+      Map<JobSpec, CompletableFuture<Poll>> asked = new HashMap<>();
+      Function<JobSpec, CompletableFuture<Poll>> ask = job -> asked.computeIfAbsent(job, poll);
       answer =
-          mostAllowed(
-              submission, allKnownToAll(submission), job -> asked.computeIfAbsent(job, poll));
+          fitted(submission, ask)
+              .thenCompose(
+                  sized ->
+                      mostAllowed(
+                          sized,
+                          allKnownToAll(sized),
+                          job -> ask.apply(job).thenApply(Poll::willingness)));
       polls.put(row.runId(), answer);
       if (!answer.isDone()) {
         ledger.setJobState(row.runId(), JobState.QUEUED, "asks its sites");
@@ -174,6 +189,35 @@ final class SharedDefaults {
       }
     }
     return answer.isDone() ? Optional.of(answer.join()) : Optional.empty();
+  }
+
+  private static boolean hasOpenRounds(Submission submission) {
+    return submission
+        .stated()
+        .filter(keys -> FittedRounds.applies(keys, submission.job()))
+        .isPresent();
+  }
+
+  /** Fits open rounds to the largest site, unless a site accepts only the job as it is. */
+  private CompletableFuture<Submission> fitted(
+      Submission submission, Function<JobSpec, CompletableFuture<Poll>> ask) {
+    if (!hasOpenRounds(submission)) {
+      return CompletableFuture.completedFuture(submission);
+    }
+    JobSpec draft = choice(submission);
+    return ask.apply(draft)
+        .thenCompose(
+            before -> {
+              Submission sized =
+                  submission.withRounds(FittedRounds.of(draft, before.largestSite()).rounds());
+              return ask.apply(choice(sized))
+                  .thenApply(
+                      after ->
+                          OpenCohort.losesASite(before.willingness(), after.willingness())
+                                  || after.willingness().containsValue(Willingness.OVER_LIMIT)
+                              ? submission
+                              : sized);
+            });
   }
 
   /** Returns the first choice, unless a policy declines it and more sites accept a later one. */

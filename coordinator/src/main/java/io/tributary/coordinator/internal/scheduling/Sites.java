@@ -73,7 +73,7 @@ public final class Sites {
       Set<String> columns,
       Set<SiteName> awaited,
       SortedMap<String, SiteCheck> answers,
-      SortedMap<String, Willingness> willingness,
+      Poll poll,
       CompletableFuture<SortedMap<String, SiteCheck>> done) {}
 
   private final Map<Long, Check> checks = new HashMap<>();
@@ -238,9 +238,9 @@ public final class Sites {
         });
   }
 
-  private CompletableFuture<SortedMap<String, Willingness>> poll(JobSpec job) {
+  private CompletableFuture<Poll> poll(JobSpec job) {
     Check check = begin(job, /* tentative= */ true);
-    return check.done().thenApply(any -> check.willingness());
+    return check.done().thenApply(any -> check.poll());
   }
 
   private Check begin(JobSpec job, boolean tentative) {
@@ -250,7 +250,7 @@ public final class Sites {
             new HashSet<>(),
             connected.names(),
             new TreeMap<>(),
-            new TreeMap<>(),
+            new Poll(),
             new CompletableFuture<>());
     checks.put(id, check);
     if (!job.namedSites().isEmpty()) {
@@ -300,11 +300,14 @@ public final class Sites {
         .forEach(
             (site, answer) ->
                 check
+                    .poll()
                     .willingness()
                     .put(
                         site,
                         answer.refusal() == null ? Willingness.ACCEPTS : Willingness.DECLINES));
-    check.awaited().forEach(site -> check.willingness().put(site.value(), Willingness.UNDECIDED));
+    check
+        .awaited()
+        .forEach(site -> check.poll().willingness().put(site.value(), Willingness.UNDECIDED));
     Runnable unusedCancel =
         timer.schedule(
             timer.nowMillis() + (check.awaited().isEmpty() ? 0 : CHECK_MILLIS),
@@ -317,7 +320,8 @@ public final class Sites {
     if (check == null || !check.awaited().remove(site)) {
       return;
     }
-    check.willingness().put(site.value(), Willingness.of(answer));
+    check.poll().willingness().put(site.value(), Willingness.of(answer));
+    check.poll().sizes().put(site.value(), answer.getRoughExamples());
     Map<String, Long> unknown = new HashMap<>(answer.getUnknownValuesMap());
     unknown.keySet().retainAll(check.columns()); // a site's words are shown only as its reason
     check

@@ -200,7 +200,11 @@ public final class JobViews {
                 JobMethod.warnings(
                     stored.stated(row).orElseGet(() -> StatedJob.copyOf(row.spec())), row.spec()));
     return Stream.concat(
-            Stream.concat(stored.note(row).stream(), method.stream()),
+            Stream.of(
+                    stored.note(row).stream(),
+                    method.stream(),
+                    coverage.longRounds(() -> stored.stated(row)).stream())
+                .flatMap(notes -> notes),
             row.state().isEnded()
                 ? coverage.shortfalls().stream()
                 : Stream.concat(coverage.planned().stream(), coverage.cutWeights().stream()))

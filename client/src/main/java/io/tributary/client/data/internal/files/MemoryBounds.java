@@ -9,7 +9,7 @@ public final class MemoryBounds {
   /** Texts may take one part of so many of the heap: models and updates need the rest. */
   static final int HEAP_SHARE = 4;
 
-  /** Heap that a text takes beside its bytes, in each of the two forms that a site holds. */
+  /** Heap that a text takes for its places, its label and its side of the split. */
   public static final int BYTES_A_TEXT = 64;
 
   /** Heap for the name, the label and the digests of an image, with room to list them again. */

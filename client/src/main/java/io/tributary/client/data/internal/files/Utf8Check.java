@@ -1,5 +1,7 @@
 package io.tributary.client.data.internal.files;
 
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharsetDecoder;
@@ -8,6 +10,7 @@ import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.OptionalInt;
+import java.util.function.Consumer;
 
 /**
  * Finds what is not text in bytes that should be UTF-8, and where: a Latin-1 file trained on as
@@ -22,26 +25,42 @@ public final class Utf8Check {
   private Utf8Check() {}
 
   /**
-   * Checks that all of it is UTF-8 without NUL.
+   * Passes on a text of about this size in pieces, without its byte-order mark.
    *
-   * @throws BadTextException naming the first byte that is not
+   * @return how many bytes it has read
+   * @throws BadTextException naming the first byte that is NUL, or no UTF-8
    */
-  public static void requireText(ByteBuffer text) throws BadTextException {
-    OptionalInt malformed = malformedOffset(text);
-    if (malformed.isPresent()) {
-      int offset = malformed.getAsInt();
-      throw new BadTextException(
-          "is not UTF-8: byte "
-              + offset
-              + String.format(Locale.ROOT, " (0x%02x)", text.get(text.position() + offset) & 0xFF)
-              + " does not belong there; state data.encoding, or convert the file or move it away");
-    }
-    for (int i = text.position(); i < text.limit(); i++) {
-      if (text.get(i) == 0) {
+  public static long copy(InputStream in, long size, Consumer<ByteBuffer> pieces)
+      throws IOException {
+    byte[] buffer = new byte[(int) Math.min(size, 1 << 16) + 8];
+    long passed = 0;
+    for (int held = 0; ; ) {
+      held += in.readNBytes(buffer, held, buffer.length - held);
+      boolean last = held < buffer.length;
+      int sound = malformedOffset(ByteBuffer.wrap(buffer, 0, held)).orElse(held);
+      if (sound < (last ? held : held - 3)) { // a piece may end within a character
         throw new BadTextException(
-            "has a NUL at byte "
-                + (i - text.position())
-                + ": it is no text, or data.encoding should be utf-16; move it away or state that");
+            String.format(
+                Locale.ROOT,
+                "is not UTF-8: byte %d (0x%02x) does not belong there; state data.encoding, or convert the file or move it away",
+                passed + sound,
+                buffer[sound] & 0xFF));
+      }
+      for (int i = 0; i < sound; i++) {
+        if (buffer[i] == 0) {
+          throw new BadTextException(
+              "has a NUL at byte "
+                  + (passed + i)
+                  + ": it is no text, or data.encoding should be utf-16; move it away or state that");
+        }
+      }
+      int first = passed == 0 && startsWithMark(buffer, 0, sound) ? MARK_BYTES : 0;
+      pieces.accept(ByteBuffer.wrap(buffer, first, sound - first));
+      passed += sound;
+      held -= sound;
+      System.arraycopy(buffer, sound, buffer, 0, held);
+      if (last) {
+        return passed;
       }
     }
   }
@@ -62,7 +81,7 @@ public final class Utf8Check {
             .onMalformedInput(CodingErrorAction.REPORT)
             .onUnmappableCharacter(CodingErrorAction.REPORT);
     ByteBuffer in = text.slice();
-    CharBuffer discarded = CharBuffer.allocate(DECODE_CHARS);
+    CharBuffer discarded = CharBuffer.allocate(Math.min(DECODE_CHARS, in.remaining() + 2));
     while (true) {
       CoderResult result = decoder.decode(in, discarded, true);
       if (result.isError()) {

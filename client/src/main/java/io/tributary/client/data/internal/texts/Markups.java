@@ -2,15 +2,16 @@ package io.tributary.client.data.internal.texts;
 
 import io.tributary.client.data.Markup;
 import io.tributary.common.model.Span;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** Makes and measures the {@link Markup} of a text while it is read. */
+/** Makes and stores the {@link Markup} of a text while it is read. */
 public final class Markups {
-
-  /** Heap that a markup takes, and each of its spans. */
-  private static final int PART_BYTES = 32;
 
   private Markups() {}
 
@@ -39,7 +40,24 @@ public final class Markups {
                 .toList());
   }
 
-  static long heapBytes(Markup markup) {
-    return markup.equals(Markup.NONE) ? 0 : PART_BYTES * (1L + markup.spans().size());
+  static void write(Markup markup, DataOutputStream out) throws IOException {
+    out.writeInt(markup.firstLength());
+    out.writeUTF(markup.kind().name());
+    out.writeInt(markup.spans().size());
+    for (Span span : markup.spans()) {
+      out.writeInt(span.start());
+      out.writeInt(span.end());
+      out.writeUTF(span.label());
+    }
+  }
+
+  public static Markup read(DataInputStream in) throws IOException {
+    int firstLength = in.readInt();
+    Markup.Kind kind = Markup.Kind.valueOf(in.readUTF());
+    List<Span> spans = new ArrayList<>();
+    for (int left = in.readInt(); left > 0; left--) {
+      spans.add(new Span(in.readInt(), in.readInt(), in.readUTF()));
+    }
+    return new Markup(firstLength, kind, spans);
   }
 }

@@ -1,56 +1,60 @@
 package io.tributary.client.data.internal.texts;
 
-import io.tributary.training.examples.TextTokens;
-import java.util.ArrayList;
+import io.tributary.common.runtime.Views;
 import java.util.Arrays;
 import java.util.List;
 
 /**
  * A row of tokens with the tokenizer's begin token before each text. It is a view, because jobs
- * with and without that token share a row that may fill a quarter of the heap.
+ * with and without that token share one row.
  */
-public final class PrefixedTokens implements TextTokens {
-  private final TextTokens plain;
-  private final List<TextRange> plainTexts;
+public final class PrefixedTokens implements TokenRow {
+  private final TokenRow plain;
   private final int[] prefix;
-  private final List<TextRange> texts = new ArrayList<>();
-  private final int[] starts;
-  private final int length;
+  private final long[] starts;
+  private final int[] added; // before each text, and in all
 
   /** The prefix is not empty. A text that spells it out does not get it twice. */
-  public PrefixedTokens(TextTokens plain, List<TextRange> plainTexts, int[] prefix) {
+  public PrefixedTokens(TokenRow plain, int[] prefix) {
     this.plain = plain;
-    this.plainTexts = plainTexts;
     this.prefix = prefix;
-    int added = 0;
-    for (TextRange text : plainTexts) {
-      int start = text.start() + added;
-      if (text.start() == text.end() || plain.token(text.start()) != prefix[0]) {
-        added += prefix.length;
-      }
-      texts.add(new TextRange(text.label(), start, text.end() + added, text.markup()));
+    this.starts = new long[plain.texts().size()];
+    this.added = new int[starts.length + 1];
+    for (int i = 0; i < starts.length; i++) {
+      TextRange text = plain.texts().get(i);
+      starts[i] = text.start() + added[i];
+      added[i + 1] =
+          added[i]
+              + (text.start() == text.end() || plain.token(text.start()) != prefix[0]
+                  ? prefix.length
+                  : 0);
     }
-    starts = texts.stream().mapToInt(TextRange::start).toArray();
-    length = Math.addExact(plain.length(), added);
   }
 
   /** Returns where each text lies, together with its prefix. */
+  @Override
   public List<TextRange> texts() {
-    return texts;
+    return Views.list(
+        starts.length,
+        i -> {
+          TextRange text = plain.texts().get(i);
+          return new TextRange(text.label(), starts[i], text.end() + added[i + 1], text.markup());
+        });
   }
 
   @Override
-  public int length() {
-    return length;
+  public long size() {
+    return plain.size() + added[starts.length];
   }
 
   @Override
-  public int token(int index) {
+  public int token(long index) {
     int found = Arrays.binarySearch(starts, index);
     int text = found >= 0 ? found : -found - 2;
-    TextRange source = plainTexts.get(text);
-    int place = index - texts.get(text).end() + source.end();
-    return place < source.start() ? prefix[index - starts[text]] : plain.token(place);
+    long within = index - starts[text];
+    return within < added[text + 1] - added[text]
+        ? prefix[(int) within]
+        : plain.token(index - added[text + 1]);
   }
 
   /**
@@ -58,8 +62,8 @@ public final class PrefixedTokens implements TextTokens {
    * text needs it too. It replaces the first token, which the window before has predicted.
    */
   @Override
-  public int[] window(int start, int end) {
-    int[] tokens = TextTokens.super.window(start, end);
+  public int[] window(long start, long end) {
+    int[] tokens = TokenRow.super.window(start, end);
     tokens[0] = prefix[0];
     return tokens;
   }

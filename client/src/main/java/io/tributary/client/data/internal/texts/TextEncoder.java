@@ -1,90 +1,111 @@
 package io.tributary.client.data.internal.texts;
 
-import io.tributary.client.data.TextDataset;
-import io.tributary.common.config.UserErrorException;
-import io.tributary.common.config.UserErrorException.Kind;
-import io.tributary.training.examples.TextTokens;
-import io.tributary.training.examples.TokenMarks;
+import io.tributary.common.runtime.Views;
+import io.tributary.training.examples.EncodedRecords;
 import io.tributary.training.tokens.TextTokenizer;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Iterator;
 import java.util.List;
 
 /**
- * Turns a {@link TextDataset} into tokens, once. Each text is followed by the tokenizer's end
- * token, if it has one, so that a window over two texts shows where one ends.
+ * A site's texts as a tokenizer's tokens. Each text is followed by the tokenizer's end token, if it
+ * has one, so that a window over two texts shows where one ends.
  */
-public final class TextEncoder {
+public final class TextEncoder implements TokenRow {
   /** Characters encoded at once; a longer text is cut after a line or word near here. */
   private static final int PIECE = 1 << 20;
 
-  /** Tokens may take one part of so many of the heap, beside the texts themselves. */
-  private static final int HEAP_SHARE = 4;
+  private final TextStore store;
+  private final int end;
+  private final int[] firstPieces;
+  private final EncodedRecords pieces;
 
-  private final TextTokenizer tokenizer;
-  private final long maxTokens;
-  private int[] ids = new int[1024];
-  private int count;
-
-  public TextEncoder(TextTokenizer tokenizer, long heapBytes) {
-    this.tokenizer = tokenizer;
-    this.maxTokens = Math.min(Integer.MAX_VALUE - 8, heapBytes / HEAP_SHARE / Integer.BYTES);
+  /** Tokenizes on all cores. The end token is negative if there is none. */
+  public TextEncoder(TextStore store, TextTokenizer tokenizer, int end) {
+    this.store = store;
+    this.end = end;
+    this.firstPieces = new int[store.count() + 1];
+    this.pieces =
+        new EncodedRecords("texts " + tokenizer.digest(), new Pieces(tokenizer), store.size());
   }
 
-  /** All tokens, and where each text lies among them. */
-  public record Encoded(TextTokens tokens, TokenMarks marks, List<TextRange> texts) {}
+  private final class Pieces implements Iterator<EncodedRecords.Input> {
+    private final TextTokenizer tokenizer;
+    private int text;
+    private int count;
+    private long done; // bytes of that text
 
-  public Encoded encode(byte[] bytes, List<TextRange> ranges) {
-    TokenMarks marks = TokenMarks.of(tokenizer);
-    List<TextRange> texts = new ArrayList<>();
-    for (TextRange text : ranges) {
-      int start = count;
-      append(new String(bytes, text.start(), text.end() - text.start(), StandardCharsets.UTF_8));
-      texts.add(new TextRange(text.label(), start, count, text.markup()));
-      if (marks.end() >= 0) {
-        append(new int[] {marks.end()});
-      }
+    Pieces(TextTokenizer tokenizer) {
+      this.tokenizer = tokenizer;
     }
-    return new Encoded(TextTokens.ofIds(Arrays.copyOf(ids, count)), marks, List.copyOf(texts));
+
+    @Override
+    public boolean hasNext() {
+      return text < store.count();
+    }
+
+    @Override
+    public EncodedRecords.Input next() {
+      TextRange range = store.texts().get(text);
+      long from = range.start() + done;
+      // A character has at most three bytes, so one that is cut here lies beyond the piece.
+      String ahead =
+          new String(
+              store.read(from, Math.min(range.end(), from + 3L * (PIECE + 4))),
+              StandardCharsets.UTF_8);
+      boolean last = ahead.length() <= PIECE;
+      String piece = last ? ahead : ahead.substring(0, pieceEnd(ahead));
+      firstPieces[text + 1] = ++count;
+      done = last ? 0 : done + piece.getBytes(StandardCharsets.UTF_8).length;
+      text += last ? 1 : 0;
+      return new EncodedRecords.Input(
+          piece.length(),
+          () -> {
+            int[] ids = tokenizer.encode(piece);
+            if (last && end >= 0) {
+              ids = Arrays.copyOf(ids, ids.length + 1);
+              ids[ids.length - 1] = end;
+            }
+            return ids;
+          });
+    }
   }
 
-  private void append(String text) {
-    for (int from = 0; from < text.length(); ) {
-      int to = pieceEnd(text, from);
-      append(tokenizer.encode(text.substring(from, to)));
-      from = to;
-    }
-  }
-
-  private static int pieceEnd(String text, int from) {
-    if (text.length() - from <= PIECE) {
-      return text.length();
-    }
-    int end = from + PIECE;
+  private static int pieceEnd(String text) {
     for (char wanted : new char[] {'\n', ' '}) {
-      int at = text.lastIndexOf(wanted, end - 1);
-      if (at > from + PIECE / 2) {
+      int at = text.lastIndexOf(wanted, PIECE - 1);
+      if (at > PIECE / 2) {
         return at + 1;
       }
     }
-    return Character.isHighSurrogate(text.charAt(end - 1)) ? end - 1 : end;
+    return Character.isHighSurrogate(text.charAt(PIECE - 1)) ? PIECE - 1 : PIECE;
   }
 
-  private void append(int[] more) {
-    if (count + (long) more.length > maxTokens) {
-      throw new UserErrorException(
-          Kind.FAILED,
-          "the data has more than the "
-              + maxTokens
-              + " tokens that fit into a quarter of the heap: raise -Xmx by TRIBUTARY_JAVA_OPTS, or"
-              + " name a smaller directory");
-    }
-    if (count + more.length > ids.length) {
-      ids =
-          Arrays.copyOf(ids, (int) Math.min(maxTokens, Math.max(2L * count, count + more.length)));
-    }
-    System.arraycopy(more, 0, ids, count, more.length);
-    count += more.length;
+  @Override
+  public List<TextRange> texts() {
+    return Views.list(
+        store.count(),
+        text ->
+            new TextRange(
+                store.label(text),
+                pieces.start(firstPieces[text]),
+                pieces.start(firstPieces[text + 1]) - (end >= 0 ? 1 : 0),
+                store.markup(text)));
+  }
+
+  @Override
+  public void save() {
+    pieces.save();
+  }
+
+  @Override
+  public long size() {
+    return pieces.size();
+  }
+
+  @Override
+  public int token(long index) {
+    return pieces.token(index);
   }
 }

@@ -133,7 +133,7 @@ public final class TextFiles {
       return false;
     }
     try (InputStream in = Files.newInputStream(file)) {
-      into.appendUtf8(in, (int) size, label);
+      into.appendUtf8(in, size, label);
       return true;
     } catch (BadTextException e) {
       BinaryRows.requireText(file, source);

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * @param start its first byte, or token
  * @param end after its last
  */
-public record TextRange(@Nullable String label, int start, int end, Markup markup) {
-  public TextRange(@Nullable String label, int start, int end) {
+public record TextRange(@Nullable String label, long start, long end, Markup markup) {
+  public TextRange(@Nullable String label, long start, long end) {
     this(label, start, end, Markup.NONE);
   }
 

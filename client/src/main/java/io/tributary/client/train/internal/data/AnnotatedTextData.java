@@ -20,7 +20,7 @@ final class AnnotatedTextData extends TextData {
   }
 
   @Override
-  ExampleSource examples() {
+  ExampleSource drawSplit() {
     return byRecord().examples(job);
   }
 

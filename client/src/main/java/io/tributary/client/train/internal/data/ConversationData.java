@@ -3,8 +3,6 @@ package io.tributary.client.train.internal.data;
 import io.tributary.client.chat.Conversations;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.SiteData;
-import io.tributary.client.train.TaskRefusedException;
-import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.RecordExamples;
@@ -26,21 +24,12 @@ final class ConversationData extends TextData {
   }
 
   @Override
-  void requireSetUp() {
-    try {
-      RecordExamples unusedUnlessRefused = byRecord();
-    } catch (UserErrorException e) {
-      throw new TaskRefusedException(e.getMessage(), e);
-    }
-  }
-
-  @Override
   RecordExamples byRecord() {
     return conversations.examples(job);
   }
 
   @Override
-  ExampleSource examples() {
+  ExampleSource drawSplit() {
     return conversations.examples(job).split(job.data().heldOutShare(), job.seed());
   }
 

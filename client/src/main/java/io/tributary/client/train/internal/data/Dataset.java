@@ -11,8 +11,13 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
+import io.tributary.common.runtime.Derived;
+import io.tributary.common.store.Sha256;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.training.TrainingEngine;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -61,6 +66,8 @@ public abstract class Dataset {
     public static final Review NONE = new Review(List.of(), List.of(), null, null);
   }
 
+  private static final Derived<String> DIGESTS = new Derived<>();
+
   final JobSpec job;
   final SiteData data;
 
@@ -73,6 +80,11 @@ public abstract class Dataset {
   public abstract String unit();
 
   public abstract int count();
+
+  /** Estimates the examples without a tokenizer, for a job that leaves its rounds open. */
+  public long roughExamples() {
+    return count();
+  }
 
   /** Returns a record's label as text, or null if it has none. */
   public abstract @Nullable String label(int record);
@@ -125,6 +137,29 @@ public abstract class Dataset {
 
   /** Returns hashes of the records, which are equal for equal records of two data sets. */
   public abstract LongStream identities();
+
+  /** Returns a digest of all records and their labels, which nobody can compute without them. */
+  public String digest() {
+    return DIGESTS.get(
+        data,
+        job.data(),
+        () -> {
+          MessageDigest sha256 = Sha256.begin();
+          ByteBuffer word = ByteBuffer.allocate(Long.BYTES);
+          LongStream.concat(
+                  identities(), data.images().isPresent() ? persons() : LongStream.empty())
+              .forEachOrdered(each -> sha256.update(word.putLong(0, each).array()));
+          data.images()
+              .ifPresent(
+                  all ->
+                      IntStream.range(0, all.count())
+                          .forEach(
+                              image ->
+                                  sha256.update(
+                                      (all.label(image) + "\0").getBytes(StandardCharsets.UTF_8))));
+          return Sha256.hex(sha256);
+        });
+  }
 
   /** Returns a hash of each record's person, in the manner of {@link SiteData#persons}. */
   public LongStream persons() {

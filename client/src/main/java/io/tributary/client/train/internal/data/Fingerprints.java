@@ -6,9 +6,10 @@ import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Pictures;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableReading;
-import io.tributary.client.data.TextDataset;
 import io.tributary.client.data.cells.Words;
 import io.tributary.client.data.internal.tables.Sketch;
+import io.tributary.client.data.internal.texts.StoredTexts;
+import io.tributary.client.data.internal.texts.TextStore;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.ImageSize;
@@ -30,11 +31,11 @@ public record Fingerprints(String reading, LongStream records, List<Sketch> colu
   private static final int MAX_COLUMNS = 32;
 
   static Fingerprints ofTexts(DataSource source) {
-    TextDataset texts = DataReader.read(source, DataLimits.standard()).sound();
+    TextStore texts = StoredTexts.of(DataReader.read(source, DataLimits.standard()).sound());
     return new Fingerprints(
         "texts",
-        IntStream.range(0, texts.textCount())
-            .mapToLong(text -> CounterRandom.streamOf(texts.annotated(text).text())),
+        IntStream.range(0, texts.count())
+            .mapToLong(text -> CounterRandom.streamOf(texts.beginning(text, 1 << 30))),
         List.of());
   }
 

@@ -2,16 +2,22 @@ package io.tributary.client.train.internal.data;
 
 import io.tributary.client.data.Markup;
 import io.tributary.client.data.SiteData;
-import io.tributary.client.data.TextCopies;
 import io.tributary.client.data.TextLengths;
 import io.tributary.client.data.TokenizedTexts;
 import io.tributary.client.data.cells.Vocabulary;
+import io.tributary.client.data.internal.texts.EqualTexts;
 import io.tributary.client.data.internal.texts.LabelColumns;
 import io.tributary.client.data.internal.texts.Markups;
+import io.tributary.client.data.internal.texts.StoredTexts;
+import io.tributary.client.data.internal.texts.TokenRow;
+import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.DataRules;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.Architecture;
+import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.usage.Require;
 import io.tributary.training.examples.InfillingExamples;
 import io.tributary.training.examples.LabelledExamples;
@@ -33,6 +39,7 @@ import org.slf4j.LoggerFactory;
 final class PlainTextData extends TextData {
   private static final Logger LOG = LoggerFactory.getLogger(PlainTextData.class);
   private static final int NAMED_LABELS = 20;
+  private static final int BYTES_A_TOKEN = 4;
 
   PlainTextData(JobSpec job, SiteData data) {
     super(job, data);
@@ -44,6 +51,33 @@ final class PlainTextData extends TextData {
             "the model needs the tokenizer.json that it was trained with, %s: put that file into its directory"
                 .formatted(model.tokenizer()))
         .forJob(job);
+  }
+
+  @Override
+  void requireSetUp() {
+    TokenizedTexts texts;
+    try {
+      texts = data.readBy(model).orElse(null);
+    } catch (UserErrorException e) {
+      throw new TaskRefusedException(e.getMessage(), e);
+    }
+    if (texts == null) {
+      throw new TaskRefusedException(
+          ("model.tokenizer is %s but %s: the site must name that tokenizer.json as tokenizer in"
+                  + " its own file")
+              .formatted(
+                  model.tokenizer(),
+                  data.tokenizer().equals(TextModelConfig.BYTES)
+                      ? "this site has no tokenizer of its own"
+                      : "this site's is " + data.tokenizer()),
+          Outlook.UNSUITED.cause(null));
+    }
+    int ids = texts.marks().vocabularySize();
+    if (ids > model.vocabularySize() && Architecture.of(model).isEmpty()) {
+      throw new TaskRefusedException(
+          "model.vocabulary-size is %s but the job's tokenizer has %s ids: raise it"
+              .formatted(model.vocabularySize(), ids));
+    }
   }
 
   @Override
@@ -60,15 +94,22 @@ final class PlainTextData extends TextData {
   }
 
   @Override
+  public long roughExamples() {
+    return isRunningText()
+        ? StoredTexts.of(data.texts()).size() / BYTES_A_TOKEN / contextLength()
+        : count();
+  }
+
+  @Override
   RecordExamples byRecord() {
     return tokenized().single(job);
   }
 
   @Override
-  SplitExamples examples() {
+  SplitExamples drawSplit() {
     TokenizedTexts texts = tokenized();
     TextTokens tokens = texts.tokens();
-    if (isRunningText() && tokens.length() < 2) {
+    if (isRunningText() && tokens.size() < 2) {
       throw new TaskRefusedException("this site's text is too short to predict anything in it");
     }
     DataRules rules = job.data();
@@ -145,7 +186,8 @@ final class PlainTextData extends TextData {
 
   private int copiesAcrossSplit() {
     try {
-      return new TextCopies(tokenized()).acrossSplit(orRefuse(this::examples)::heldOutWithin);
+      return new EqualTexts((TokenRow) tokenized().tokens())
+          .acrossSplit(((SplitExamples) orRefuse(this::examples))::heldOutWithin);
     } catch (TaskRefusedException thereIsNoSplit) {
       return 0;
     }

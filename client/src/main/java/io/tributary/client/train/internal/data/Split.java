@@ -169,7 +169,7 @@ public sealed interface Split {
         return examples;
       }
       long count = TrainingEngine.examplesRead(trainingCount(), local);
-      return ContinuedExamples.of(
+      return new ContinuedExamples(
           examples,
           TrainingTask.seed(task.job(), task.site(), 0),
           (task.round() - 1) * count,

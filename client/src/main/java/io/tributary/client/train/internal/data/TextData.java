@@ -6,17 +6,20 @@ import io.tributary.client.data.Records;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TextCopies;
 import io.tributary.client.data.TextDatasets;
-import io.tributary.client.data.TokenizedTexts;
 import io.tributary.client.data.cells.LabelCells;
 import io.tributary.client.data.internal.files.DataProblems;
-import io.tributary.client.refusals.Outlook;
+import io.tributary.client.data.internal.texts.StoredTexts;
+import io.tributary.client.data.internal.texts.TextStore;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.model.Architecture;
+import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.random.CounterRandom;
+import io.tributary.common.runtime.Derived;
 import io.tributary.common.usage.Require;
+import io.tributary.training.examples.ExampleSource;
+import io.tributary.training.examples.RecordExamples;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -26,8 +29,36 @@ import org.jspecify.annotations.Nullable;
 
 /** What plain texts, annotated texts and conversations have in common. */
 abstract class TextData extends SequenceData {
+  private static final Derived<ExampleSource> SPLITS = new Derived<>();
+
+  /** The beginning of a longer text stands for it. */
+  private static final int MAX_HASHED_BYTES = 16 << 20;
+
   TextData(JobSpec job, SiteData data) {
     super(job, data);
+  }
+
+  /** Splits the texts, which takes a pass over them. */
+  abstract ExampleSource drawSplit();
+
+  @Override
+  final ExampleSource examples() {
+    return SPLITS.get(data, readingOf(job), this::drawSplit);
+  }
+
+  /** Equal for jobs that make the same examples of the same texts. */
+  static List<Object> readingOf(JobSpec job) {
+    return List.of(
+        job.model(),
+        job.data(),
+        job.objective(),
+        job.seed(),
+        job.model().base() == null || BaseFiles.find(job.model().base()).isPresent());
+  }
+
+  @Override
+  public String digest() {
+    return StoredTexts.of(data.texts()).digest();
   }
 
   @Override
@@ -58,8 +89,9 @@ abstract class TextData extends SequenceData {
 
   @Override
   public LongStream identities() {
+    TextStore texts = StoredTexts.of(data.texts());
     return IntStream.range(0, count())
-        .mapToLong(text -> CounterRandom.streamOf(data.texts().annotated(text).text().strip()));
+        .mapToLong(text -> CounterRandom.streamOf(texts.beginning(text, MAX_HASHED_BYTES).strip()));
   }
 
   @Override
@@ -74,28 +106,10 @@ abstract class TextData extends SequenceData {
 
   @Override
   void requireSetUp() {
-    TokenizedTexts texts;
     try {
-      texts = data.readBy(model).orElse(null);
+      RecordExamples unusedUnlessRefused = byRecord();
     } catch (UserErrorException e) {
       throw new TaskRefusedException(e.getMessage(), e);
-    }
-    if (texts == null) {
-      throw new TaskRefusedException(
-          ("model.tokenizer is %s but %s: the site must name that tokenizer.json as tokenizer in"
-                  + " its own file")
-              .formatted(
-                  model.tokenizer(),
-                  data.tokenizer().equals(TextModelConfig.BYTES)
-                      ? "this site has no tokenizer of its own"
-                      : "this site's is " + data.tokenizer()),
-          Outlook.UNSUITED.cause(null));
-    }
-    int ids = texts.marks().vocabularySize();
-    if (ids > model.vocabularySize() && Architecture.of(model).isEmpty()) {
-      throw new TaskRefusedException(
-          "model.vocabulary-size is %s but the job's tokenizer has %s ids: raise it"
-              .formatted(model.vocabularySize(), ids));
     }
   }
 

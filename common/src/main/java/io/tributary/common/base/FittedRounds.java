@@ -1,0 +1,100 @@
+package io.tributary.common.base;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.common.algorithm.LocalTraining;
+import io.tributary.common.algorithm.SiteSteps;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.keys.JobKeys;
+import io.tributary.common.model.TuningRules;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Cuts the passes of a job that leaves its rounds open into rounds of bounded length. Every site
+ * spreads the same passes over all rounds, so a small site does not read its examples again in
+ * each.
+ */
+@NullMarked
+public final class FittedRounds {
+  /** The most steps that the largest site should take between two averages. */
+  public static final int STEPS = 1_024;
+
+  /** A smaller site need not tell its size. */
+  private static final int MIN_EXAMPLES = 8_192;
+
+  /** Bounds what a lying site can ask for. */
+  private static final int MAX_ROUNDS = 65_536;
+
+  private FittedRounds() {}
+
+  /** Returns what a site tells of its size: 0, or the next power of two. */
+  public static long rounded(long examples) {
+    return examples <= MIN_EXAMPLES ? 0 : Long.highestOneBit(examples - 1) * 2;
+  }
+
+  /**
+   * Whether the job still has the default rounds, and states nothing that counts rounds or steps.
+   */
+  public static boolean applies(StatedJob stated, JobSpec job) {
+    return stated.states("model.from")
+        && stated.takes(FineTuningDefaults.NewDefault.ROUNDS_BY_SIZE)
+        && Stream.of(
+                "rounds",
+                "local.steps",
+                "local.epochs",
+                "local.site-steps",
+                "stop-after",
+                "evaluate.every")
+            .noneMatch(stated::states)
+        && TunedDefaults.followsData(job)
+        && job.model().tuning().kind() != TuningRules.Kind.HEAD_ONLY
+        && (job.local().epochs() != null || TunedDefaults.spreadsPasses(job))
+        && !isFitted(job);
+  }
+
+  /** Whether it has the form that {@link #withRounds} gives. */
+  public static boolean isFitted(JobSpec job) {
+    return TunedDefaults.spreadsPasses(job) && job.local().steps() == 1;
+  }
+
+  /** Returns how often a site reads its examples; 0 if that depends on their number. */
+  public static int passes(JobSpec job) {
+    return TunedDefaults.spreadsPasses(job)
+        ? job.local().siteSteps().minPasses()
+        : (int)
+            Math.min(
+                Integer.MAX_VALUE,
+                (long) job.rounds() * Objects.requireNonNullElse(job.local().epochs(), 0));
+  }
+
+  /** Returns the job for a largest site of this {@link #rounded} size. */
+  public static JobSpec of(JobSpec job, long examples) {
+    return withRounds(
+        job,
+        (int)
+            Math.min(
+                MAX_ROUNDS,
+                Math.ceil((double) passes(job) * examples / job.local().batchSize() / STEPS)));
+  }
+
+  /**
+   * Returns it with more rounds. It evaluates about as often as before, since that too takes a
+   * pass.
+   */
+  public static JobSpec withRounds(JobSpec job, int rounds) {
+    if (rounds <= job.rounds()) {
+      return job;
+    }
+    ObjectNode keys =
+        JobKeys.of(
+            job.withLocal(
+                job.local()
+                    .withSteps(1)
+                    .withSiteSteps(new SiteSteps(1, LocalTraining.MAX_STEPS, passes(job)))));
+    keys.put("rounds", rounds)
+        .withObjectProperty("evaluate")
+        .put("every", (rounds - 1) / job.rounds() + 1);
+    return JobKeys.job(keys, "job " + job.name());
+  }
+}
