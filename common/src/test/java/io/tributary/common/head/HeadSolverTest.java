@@ -36,11 +36,13 @@ class HeadSolverTest {
     HeadSolver now = solver;
     float[] head = zeros;
     while (!now.phase().isOver()) {
-      head = now.next(head, records.pooled(head, now.phase() == Phase.CENSUS));
+      head =
+          now.next(Coefficients.of(SHAPE, head), records.pooled(head, now.phase() == Phase.CENSUS))
+              .toArray();
       FloatBuffer file = FloatBuffer.allocate(10_000);
       now.store(file::put);
       now = new HeadSolver(SHAPE);
-      now.store(file.flip()::get);
+      now.store(reading(file.flip()));
     }
     assertThat(now.phase()).isEqualTo(Phase.SOLVED);
     assertThat(head).isEqualTo(records.solved(records::pooled));
@@ -119,5 +121,21 @@ class HeadSolverTest {
           .allMatch(logit -> Math.abs(logit) < 60);
       assertThat(own.phase()).isEqualTo(Phase.SOLVED);
     }
+  }
+
+  private static StoredFields reading(FloatBuffer file) {
+    return new StoredFields() {
+      @Override
+      public void floats(float[] values) {
+        file.get(values);
+      }
+
+      @Override
+      public Coefficients vector(Coefficients like) {
+        float[] values = new float[like.size()];
+        file.get(values);
+        return Coefficients.of(SHAPE, values);
+      }
+    };
   }
 }

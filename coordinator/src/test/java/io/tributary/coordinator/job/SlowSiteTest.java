@@ -180,19 +180,35 @@ class SlowSiteTest {
   }
 
   @Test
-  void aRoundWithItsQuorumClosesAtTheDefaultDeadline() {
+  void aSiteThatTheQuorumDoesNotNeedTrainsPastTheDefaultDeadline() {
     slow(TaskId.Kind.TRAIN, both().quorum(1));
+
+    assertBothCountAtOnce();
+  }
+
+  @Test
+  void aSiteThatMakesProgressIsAwaitedForTenDays() {
+    Slow slow = slow(TaskId.Kind.TRAIN, both().quorum(1));
+    slow.stepMillis = 5 * MINUTE;
+    slow.steps = 3_000;
+
+    assertBothCountAtOnce();
+  }
+
+  @Test
+  void aRoundWithItsQuorumClosesAtAStatedDeadline() {
+    slow(TaskId.Kind.TRAIN, both().quorum(1).deadlineMillis(10 * MINUTE));
 
     assertThat(completed().reason()).startsWith("the deadline of 10 min passed");
     assertThat(world.delays).isEmpty();
   }
 
   @Test
-  void aFreeSiteTakesThePlaceOfASlowOne() {
+  void aFreeSiteDoesNotTakeThePlaceOfASlowOne() {
     slow(TaskId.Kind.TRAIN, both());
     world.later(MINUTE, () -> world.connect(new ScriptedSite(world, "free", 0.5f, 7)));
 
-    assertThat(counted(completed())).containsExactly("fast", "free");
+    assertBothCountAtOnce();
   }
 
   @Test
@@ -275,7 +291,8 @@ class SlowSiteTest {
             1,
             Optional.empty(),
             new RoundStep.SameAs(1, false));
-    RoundPlan plan = world.runner.plans.round(gradient, Optional.of(sites), Optional.empty(), 2, 0);
+    RoundPlan plan =
+        world.runner.plans.round(gradient, Optional.of(sites), Optional.empty(), sites, 0);
     RoundMachine machine = new RoundMachine(plan, true);
     RoundState state = machine.initial();
     for (RoundEvent event :
