@@ -1,7 +1,6 @@
 package io.tributary.client.data;
 
 import io.tributary.client.data.internal.files.FileListing;
-import io.tributary.client.data.internal.files.MemoryBounds;
 import io.tributary.common.config.UserErrorException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,8 +27,6 @@ public final class DataFiles {
     DataLimits limits = DataLimits.standard();
     return FileListing.at(
         path,
-        Files.isDirectory(path) && DataFormat.at(path) == DataFormat.IMAGES
-            ? MemoryBounds.forImages(limits)
-            : limits);
+        Files.isDirectory(path) && DataFormat.at(path) == DataFormat.IMAGES ? limits : limits);
   }
 }

@@ -8,7 +8,6 @@ import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.images.ImageFiles;
 import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.client.data.internal.files.FileListing;
-import io.tributary.client.data.internal.files.MemoryBounds;
 import io.tributary.client.data.internal.files.SourceKeys;
 import io.tributary.client.data.internal.images.ImageColumns;
 import io.tributary.client.data.internal.images.ImageLayout;
@@ -156,7 +155,7 @@ public final class ImageCorpus {
           .stream()
           .toList();
     }
-    List<Path> files = FileListing.at(root, MemoryBounds.forImages(DataLimits.standard()));
+    List<Path> files = FileListing.at(root, DataLimits.standard());
     return Stream.of(
             ImageLayout.split(root, files.stream().map(Path::getParent)),
             ImageLayout.masks(root, files))

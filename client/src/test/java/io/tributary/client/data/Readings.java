@@ -64,8 +64,8 @@ public final class Readings {
                 (text.label() == null ? "" : text.label() + ":")
                     + new String(
                         dataset.bytes(),
-                        text.start(),
-                        text.end() - text.start(),
+                        (int) text.start(),
+                        (int) text.end() - (int) text.start(),
                         StandardCharsets.UTF_8))
         .toList();
   }

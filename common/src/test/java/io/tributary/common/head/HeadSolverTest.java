@@ -2,6 +2,7 @@ package io.tributary.common.head;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
+import static org.assertj.core.api.Assertions.withinPercentage;
 
 import io.tributary.common.head.HeadShape.Loss;
 import io.tributary.common.head.HeadSolver.Phase;
@@ -11,6 +12,7 @@ import java.util.Arrays;
 import java.util.List;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -137,5 +139,25 @@ class HeadSolverTest {
         return Coefficients.of(SHAPE, values);
       }
     };
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"SOFTMAX", "LOGISTIC"})
+  @Tag("slow")
+  void aLargeHeadValidatesAsWellAsASmallOneOnTheSameProblem(Loss loss) {
+    Records small = Records.drawn(new HeadShape(loss, 16, 300, true), 200, 1, 5);
+    HeadShape wide = new HeadShape(loss, 1024, 300, true);
+    float[][] vectors = new float[200][wide.width()];
+    // Zeros leave the problem as it is, but for the ridge's unit.
+    Arrays.setAll(vectors, n -> Arrays.copyOf(small.vectors()[n], wide.width()));
+    Records large = new Records(wide, vectors, small.targets(), small.weights());
+    HeadSolver own = new HeadSolver(wide);
+    float[] head = own.solve(new float[wide.size()], large::unequal);
+
+    assertThat(wide.isLarge()).isTrue();
+    assertThat(own.phase()).isEqualTo(Phase.SOLVED);
+    assertThat(large.pooled(head, false).validationLoss)
+        .isCloseTo(
+            small.pooled(small.solved(small::pooled), false).validationLoss, withinPercentage(5));
   }
 }

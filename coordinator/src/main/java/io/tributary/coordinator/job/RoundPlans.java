@@ -221,8 +221,12 @@ public final class RoundPlans {
                 patience.put(site, Patience.FULL);
               }
             });
+    Map<SiteName, Patience> trained = Map.copyOf(patience);
     context.progress().lessen(patience, others);
     RoundRules rules = context.spec().round();
+    if (context.isFlexible(Timeout.EVALUATION_DEADLINE, rules.evaluationDeadlineMillis())) {
+      patience.putAll(trained); // or the slowest site would never count again after one miss
+    }
     // Round 0 is the whole of a job without rounds, and it collects the keys of secure aggregation.
     boolean needsAll = round == 0 && (context.spec().rounds() == 0 || context.masks().isPresent());
     return new EvaluationPlan(

@@ -36,6 +36,15 @@ public record Overtime(int neededResults) {
     return neededResults > 0 && (tasks.working() == 0 || elapsedMillis < limitMillis(tasks));
   }
 
+  /** Otherwise one stall would shut the slowest site out of all later rounds. */
+  SiteTask awaitedIfAdvancing(SiteTask task) {
+    return neededResults > 0
+            && task.state() instanceof SiteState.Training
+            && task.state().done() > 0
+        ? task.waitedFor(SiteTask.Patience.FULL)
+        : task;
+  }
+
   static long limitMillis(SiteTasks tasks) {
     return tasks.values().stream()
             .map(SiteTask::state)

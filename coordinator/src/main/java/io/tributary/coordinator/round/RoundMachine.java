@@ -341,7 +341,10 @@ public final class RoundMachine {
     } else if (event instanceof RoundEvent.OfTask taskEvent) {
       SiteTask task = tasks.get(taskEvent.site());
       if (task != null && task.attempt() == taskEvent.attempt() && task.isOpen()) {
-        tasks = tasks.with(taskEvent.site(), advance(task, taskEvent, effects));
+        tasks =
+            tasks.with(
+                taskEvent.site(),
+                plan.overtime().awaitedIfAdvancing(advance(task, taskEvent, effects)));
         if (event instanceof RoundEvent.Ejected) {
           List<RoundEffect> offers = new ArrayList<>();
           tasks = askOthers(roster, tasks, 1, offers);

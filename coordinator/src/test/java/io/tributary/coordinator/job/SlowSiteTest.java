@@ -22,6 +22,7 @@ import io.tributary.coordinator.round.UpdateReceipt;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -44,6 +45,7 @@ class SlowSiteTest {
     final Set<TaskId> begun = new HashSet<>();
     long stepMillis = MINUTE / 2;
     int steps = 60;
+    int firstStep;
     int hangsAfter = Integer.MAX_VALUE;
 
     Slow(TaskId.Kind kind) {
@@ -59,7 +61,7 @@ class SlowSiteTest {
       }
       accept(task, offer);
       if (begun.add(task)) {
-        step(task, 0);
+        step(task, firstStep);
       }
     }
 
@@ -196,11 +198,15 @@ class SlowSiteTest {
   }
 
   @Test
-  void aRoundWithItsQuorumClosesAtAStatedDeadline() {
+  void aRoundWithItsQuorumClosesAtAStatedDeadlineAndSaysWhatItLost() {
     slow(TaskId.Kind.TRAIN, both().quorum(1).deadlineMillis(10 * MINUTE));
 
     assertThat(completed().reason()).startsWith("the deadline of 10 min passed");
     assertThat(world.delays).isEmpty();
+    LateSites late = new LateSites();
+    world.records().forEach(late::add);
+    assertThat(late.loss(Map.of("fast", 3L, "slow", 500L)).orElseThrow())
+        .contains("about 99.4 %", "slow", "round.deadline-millis");
   }
 
   @Test
@@ -217,6 +223,23 @@ class SlowSiteTest {
     world.later(25 * MINUTE, () -> world.connect(new ScriptedSite(world, "free", 0.5f, 7)));
 
     assertBothCountAtOnce();
+  }
+
+  @Test
+  void aSiteThatHasStalledIsAwaitedAgainOnceItMakesProgress() {
+    deploy(World.job(2, both().quorum(1).build()));
+    Slow slow = new Slow(TaskId.Kind.TRAIN);
+    slow.hangsAfter = 1;
+    world.connect(slow);
+    world.later(
+        MINUTE,
+        () -> {
+          slow.hangsAfter = Integer.MAX_VALUE;
+          slow.firstStep = 1;
+        });
+
+    assertBothCountAtOnce();
+    assertThat(counted(world.records().get(1))).containsExactly("fast");
   }
 
   @Test

@@ -243,8 +243,8 @@ class EvaluationMachineTest {
   }
 
   @Test
-  void onceTheLossCountsOnlyCountedWorkGetsOvertime() {
-    assertThat(atDeadline(new Overtime(3), 2, 0)).isInstanceOf(Finished.class);
+  void workGetsOvertimeEvenOnceTheLossCounts() {
+    assertThat(atDeadline(new Overtime(3), 2, 0).inOvertime()).isTrue();
     assertThat(atDeadline(new Overtime(3), 2, 50).inOvertime()).isTrue();
   }
 

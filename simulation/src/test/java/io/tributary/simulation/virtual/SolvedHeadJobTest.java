@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.within;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.common.algorithm.MaskFormat;
+import io.tributary.common.analysis.SumFormat;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.Stage;
@@ -15,7 +16,6 @@ import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.older.OlderClones;
 import io.tributary.common.program.Payload;
 import io.tributary.common.program.RoundProgram;
-import io.tributary.common.program.SolvingProgram;
 import io.tributary.common.store.FloatFile;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.TaskId;
@@ -32,15 +32,19 @@ import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.store.LogReplay;
 import io.tributary.coordinator.store.SpoolEncryption;
 import io.tributary.training.TrainingEngine;
+import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -232,7 +236,8 @@ class SolvedHeadJobTest extends VirtualFederation {
     ModelDirectory kept = CoordinatorHome.job(directory, "job").modelDirectory();
     LastLayer last = Exchanges.layer(row().spec());
     try (FloatFile before = FloatFile.open(kept.weightsFile(models().get(incomplete)))) {
-      assertThat(last.read(kept.weights(kept.description()))).isNotEqualTo(last.read(before));
+      assertThat(last.read(kept.weights(kept.description())))
+          .isNotEqualTo(last.read(before).toArray());
     }
 
     start("c");
@@ -324,7 +329,7 @@ class SolvedHeadJobTest extends VirtualFederation {
     startCoordinator();
     assertThat(play(job, 4)).startsWith("COMPLETED");
     // The words of both losses follow the three counts.
-    int word = new SolvingProgram(job).format().values(1) * MaskFormat.VALUE_BYTES;
+    int word = new SumFormat(RoundProgram.of(job).maxSites()).values(1) * MaskFormat.VALUE_BYTES;
     try (Stream<Path> files =
         Files.list(CoordinatorHome.job(directory, "job").kept().resolve("2"))) {
       assertThat(files)
@@ -421,5 +426,70 @@ class SolvedHeadJobTest extends VirtualFederation {
         .extracting(RoundRecord.Site::state)
         .containsOnly("folded")
         .hasSize(4);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "update: {encoding: int8}",
+        "update: {encoding: top-k}",
+        "server: {optimizer: adam, learning-rate: 0.01}"
+      })
+  void anEncodingOrAServerOptimizerMovesOnlyTheAdapters(String keys) throws IOException {
+    withholdLosses();
+    submit(UnequalReviews.job(directory, LORA, keys), 4);
+    int first = reach(1, 0);
+    float[] solved = headAfter(first - 1);
+    reach(2, 0);
+    startCoordinator();
+    int last = reach(2, 1) - 1;
+
+    assertThat(headAfter(last)).isEqualTo(solved);
+    assertThat(models().subList(first - 1, last + 1)).hasSize(3).doesNotHaveDuplicates();
+    assertCompletesAndReplays();
+  }
+
+  private float[] headAfter(int sequence) throws IOException {
+    try (FloatFile weights =
+        FloatFile.open(
+            CoordinatorHome.job(directory, "job")
+                .modelDirectory()
+                .weightsFile(models().get(sequence)))) {
+      return Exchanges.layer(row().spec()).read(weights).toArray();
+    }
+  }
+
+  @Test
+  void aLargeHeadIsTheSameUnderMasksAndAfterARestart() throws IOException {
+    withholdLosses();
+    UnequalReviews.writeEncoder(directory, 256);
+    List<List<String>> runs = new ArrayList<>();
+    for (boolean masked : List.of(false, true)) {
+      JobSpec job =
+          JobFiles.read(
+              Files.writeString(
+                  directory.resolve("job.yaml"),
+                  "{name: job-%s, rounds: 1, data: {classes: [x, y, z, %s]}, model: {from: tiny, %s}, %s}"
+                      .formatted(
+                          masked,
+                          IntStream.range(0, 1200)
+                              .mapToObj(n -> "c" + n)
+                              .collect(Collectors.joining(", ")),
+                          HEAD_ONLY,
+                          masked ? "privacy: {masked: true}" : "")),
+              () -> 4);
+      assertThat(Exchanges.layer(job).shape().isLarge()).isTrue();
+      offered.clear();
+      submit(job, 4);
+      if (masked) {
+        reach(1, 3);
+        startCoordinator();
+      }
+      assertCompletesAndReplays();
+      runs.add(models());
+    }
+
+    assertThat(records().get(1).reason()).contains("the head was solved");
+    assertThat(runs.get(1)).isEqualTo(runs.get(0));
   }
 }

@@ -46,10 +46,14 @@ public final class UnequalReviews {
   }
 
   static void writeEncoder(Path directory) throws IOException {
+    writeEncoder(directory, 8);
+  }
+
+  static void writeEncoder(Path directory, int width) throws IOException {
     Path tiny = directory.resolve("tiny");
     if (Files.notExists(tiny)) {
       TransformerConfig config =
-          new TransformerConfig(256, 8, 1, 2, 8, 16)
+          new TransformerConfig(256, width, 1, 2, 8, 16)
               .edit()
               .stack(Stack.ENCODER)
               .norm(NormRules.Kind.LAYER_NORM, NormRules.Place.AFTER)

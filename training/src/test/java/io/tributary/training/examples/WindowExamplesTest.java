@@ -29,7 +29,7 @@ class WindowExamplesTest {
     boolean[] judged = new boolean[length];
     for (Window window : corpus.heldOutWindows()) {
       assertThat(window.count()).isLessThanOrEqualTo(context + 1);
-      for (int i = window.start(); i < window.end(); i++) {
+      for (int i = (int) window.start(); i < window.end(); i++) {
         judged[i] = true;
         predicted[i] += i > window.start() ? 1 : 0;
       }
@@ -57,7 +57,7 @@ class WindowExamplesTest {
       assertThat(windows).hasSize(corpus.trainingCount());
       for (Window window : windows) {
         assertThat(window.count()).isBetween(2, context + 1);
-        for (int i = window.start(); i < window.end(); i++) {
+        for (int i = (int) window.start(); i < window.end(); i++) {
           assertThat(judged[i]).as("byte %d", i).isFalse();
         }
       }

@@ -82,10 +82,7 @@ public final class FileChanges {
     }
     Path location = SourceKeys.location(source);
     List<Path> files =
-        new ArrayList<>(
-            FileListing.at(
-                location,
-                SourceKeys.holdsImages(source) ? MemoryBounds.forImages(limits) : limits));
+        new ArrayList<>(FileListing.at(location, SourceKeys.holdsImages(source) ? limits : limits));
     if (source.image() != null && source.database() == null) {
       addListed(source, limits, files);
     }

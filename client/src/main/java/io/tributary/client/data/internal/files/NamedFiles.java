@@ -29,7 +29,7 @@ public final class NamedFiles {
   public NamedFiles(Path table, DataLimits limits) {
     this.folder =
         table.resolveSibling("").toString().isEmpty() ? Path.of(".") : table.resolveSibling("");
-    this.limits = MemoryBounds.forImages(limits);
+    this.limits = limits;
   }
 
   /** The files that a cell may mean: one, unless it is missing or ambiguous. */

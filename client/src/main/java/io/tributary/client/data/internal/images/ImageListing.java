@@ -9,7 +9,6 @@ import io.tributary.client.data.images.ImageFiles;
 import io.tributary.client.data.internal.files.BadTextException;
 import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.client.data.internal.files.FileListing;
-import io.tributary.client.data.internal.files.MemoryBounds;
 import io.tributary.client.data.internal.files.NamedFiles;
 import io.tributary.client.data.internal.files.SourceKeys;
 import io.tributary.client.data.internal.texts.LabelColumns;
@@ -52,7 +51,7 @@ public final class ImageListing {
 
   private ImageListing(DataSource source, DataLimits limits, @Nullable String siteColumn) {
     this.source = source;
-    this.limits = MemoryBounds.forImages(limits);
+    this.limits = limits;
     this.siteColumn = siteColumn;
   }
 
