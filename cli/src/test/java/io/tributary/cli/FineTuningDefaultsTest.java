@@ -364,6 +364,8 @@ class FineTuningDefaultsTest {
             "data: {entities: [PER]}",
             CLASSES + ", objective: multi-label",
             CLASSES + ", privacy: {masked: true}",
+            CLASSES + ", server: {optimizer: momentum}",
+            CLASSES + ", update: {encoding: int8}",
             CLASSES + ", local: {steps: 3, head: solved}")) {
       assertThat(Exchanges.areIn(job("", keys))).as(keys).isTrue();
     }
@@ -374,8 +376,7 @@ class FineTuningDefaultsTest {
             "local: {head: trained}",
             "aggregation: {rule: median}",
             "aggregation: {max-share: 0.5}",
-            "update: {clipping-norm: 1}",
-            "server: {optimizer: momentum}")) {
+            "update: {clipping-norm: 1}")) {
       assertThat(new String(job("", CLASSES + ", " + keys).toJson(), StandardCharsets.UTF_8))
           .as(keys)
           .doesNotContain("solved", "\"trained\"");

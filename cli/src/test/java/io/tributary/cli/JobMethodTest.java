@@ -66,8 +66,6 @@ class JobMethodTest {
         "'' | local: {epochs: 3} | local.epochs",
         "'' | aggregation: {rule: median} | aggregation",
         "'' | update: {clipping-norm: 1} | update.clipping-norm",
-        "'' | update: {encoding: int8} | update.encoding int8",
-        "'' | server: {optimizer: momentum, momentum: 0.6} | server.optimizer momentum",
         "'' | algorithm: {name: ditto} | algorithm.name ditto",
         "'' | round: {cohort: 1001} | round.cohort",
         "head: {prior: [0.5, 0.5]} | '' | model.head.prior",

@@ -2,7 +2,6 @@ package io.tributary.client.data;
 
 import io.tributary.client.data.internal.files.FileListing;
 import io.tributary.common.config.UserErrorException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -24,9 +23,6 @@ public final class DataFiles {
    * @throws UserErrorException if nothing is there or it cannot be listed
    */
   public static List<Path> at(Path path) {
-    DataLimits limits = DataLimits.standard();
-    return FileListing.at(
-        path,
-        Files.isDirectory(path) && DataFormat.at(path) == DataFormat.IMAGES ? limits : limits);
+    return FileListing.at(path, DataLimits.standard());
   }
 }

@@ -33,15 +33,12 @@ public record DataLimits(
   /** More than there are human genes. */
   private static final int MAX_COLUMNS = 100_000;
 
-  /** The name, label and digests of a file take a quarter of this, with room to list them again. */
-  private static final int HEAP_FOR_A_FILE = 2_400;
-
   /** For a heap of this size. */
   public static DataLimits forHeap(long heapBytes) {
     return new DataLimits(
         32L << 30,
         heapBytes,
-        (int) Math.max(100_000, Math.min(2_000_000, heapBytes / HEAP_FOR_A_FILE)),
+        2_000_000,
         32,
         64L << 30,
         20_000_000,

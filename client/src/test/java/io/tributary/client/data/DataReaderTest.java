@@ -51,8 +51,8 @@ final class DataReaderTest {
     DataSource source = folders(directory, null, TextEncoding.UTF_16);
 
     assertThat(texts(read(source))).containsExactly(text);
-    assertThatThrownBy(() -> DataReader.read(source, DataLimits.forHeap(100_000)))
-        .hasMessageContaining("a heap of 100000 bytes has room for 25000");
+    assertThatThrownBy(() -> DataReader.read(source, DataLimits.builder().maxBytes(25_000).build()))
+        .hasMessageContaining("the bound is 25000");
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.tributary.client.data;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tributary.client.data.internal.texts.StoredTexts;
 import io.tributary.common.config.Kinds;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,10 +22,9 @@ class TextCorpusTest {
   }
 
   private static void assertReadAs(DataSource deployed, TextDataset simulated) {
-    assertThat(simulated)
-        .usingRecursiveComparison()
-        .ignoringFields("source")
-        .isEqualTo(DataReader.read(deployed, DataLimits.standard()).sound());
+    assertThat(StoredTexts.of(simulated).digest())
+        .isEqualTo(
+            StoredTexts.of(DataReader.read(deployed, DataLimits.standard()).sound()).digest());
   }
 
   @Test

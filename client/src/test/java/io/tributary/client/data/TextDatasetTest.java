@@ -175,13 +175,14 @@ final class TextDatasetTest {
   }
 
   @Test
-  void refusesMoreThanAQuarterOfTheHeapBeforeItReads() throws Exception {
-    Path file = write("a.txt", "1234567890");
+  void theHeapBoundsTheNumberOfTextsAndNotTheirLength() throws Exception {
+    Path file = write("a.txt", "1234567890".repeat(100));
+    write("b.txt", "1");
 
-    assertThat(read(file, 100, 40).byteCount()).isEqualTo(10);
-    assertThatThrownBy(() -> read(file, 100, 39))
+    assertThat(read(file, 2_000, 256).byteCount()).isEqualTo(1_000);
+    assertThatThrownBy(() -> read(directory, 2_000, 256))
         .isInstanceOf(UserErrorException.class)
-        .hasMessageContaining("holds 10 bytes of text but a heap of 39 bytes has room for 9")
+        .hasMessageContaining("texts that a heap of 256 bytes has room for")
         .hasMessageContaining("raise -Xmx by TRIBUTARY_JAVA_OPTS");
   }
 

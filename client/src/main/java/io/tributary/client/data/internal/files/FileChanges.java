@@ -81,8 +81,7 @@ public final class FileChanges {
       digest.update(LocalDate.now(ZoneOffset.UTC).toString().getBytes(StandardCharsets.UTF_8));
     }
     Path location = SourceKeys.location(source);
-    List<Path> files =
-        new ArrayList<>(FileListing.at(location, SourceKeys.holdsImages(source) ? limits : limits));
+    List<Path> files = new ArrayList<>(FileListing.at(location, limits));
     if (source.image() != null && source.database() == null) {
       addListed(source, limits, files);
     }

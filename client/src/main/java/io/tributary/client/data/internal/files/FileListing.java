@@ -120,14 +120,17 @@ public final class FileListing {
     public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
       // A link to a file is read; a link to a directory could lead in a circle.
       if (!hidden(file) && Files.isRegularFile(file)) {
-        if (files.size() == limits.maxFiles()) {
+        if (files.size() == MemoryBounds.maxFiles(limits)) {
           throw new UserErrorException(
               Kind.FAILED,
               "data path "
                   + directory
                   + " holds more than "
-                  + limits.maxFiles()
-                  + " files: join some, or name a smaller directory");
+                  + MemoryBounds.maxFiles(limits)
+                  + " files: join some, or name a smaller directory"
+                  + (files.size() < limits.maxFiles()
+                      ? ", or raise -Xmx by TRIBUTARY_JAVA_OPTS"
+                      : ""));
         }
         files.add(file);
       } else if (Files.isDirectory(file, LinkOption.NOFOLLOW_LINKS)) {

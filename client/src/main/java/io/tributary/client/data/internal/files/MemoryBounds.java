@@ -11,6 +11,9 @@ public final class MemoryBounds {
   /** Heap that a text takes for its places, its label and its side of the split. */
   public static final int BYTES_A_TEXT = 64;
 
+  /** Heap for the name, the label and the digests of a file, with room to list them again. */
+  private static final int BYTES_A_FILE = 600;
+
   public static final int MAX_COLUMNS = DataLimits.standard().maxColumns();
 
   private MemoryBounds() {}
@@ -18,5 +21,9 @@ public final class MemoryBounds {
   /** Bytes of texts that fit into this heap. */
   public static long room(DataLimits limits) {
     return limits.heapBytes() / HEAP_SHARE;
+  }
+
+  public static long maxFiles(DataLimits limits) {
+    return Math.min(limits.maxFiles(), Math.max(100_000, room(limits) / BYTES_A_FILE));
   }
 }

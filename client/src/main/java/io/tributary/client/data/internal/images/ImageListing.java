@@ -9,6 +9,7 @@ import io.tributary.client.data.images.ImageFiles;
 import io.tributary.client.data.internal.files.BadTextException;
 import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.client.data.internal.files.FileListing;
+import io.tributary.client.data.internal.files.MemoryBounds;
 import io.tributary.client.data.internal.files.NamedFiles;
 import io.tributary.client.data.internal.files.SourceKeys;
 import io.tributary.client.data.internal.texts.LabelColumns;
@@ -149,10 +150,10 @@ public final class ImageListing {
           "an earlier row names %s too: give each image one row, with several labels as a|b"
               .formatted(listed.file()));
     }
-    if (byFile.size() > limits.maxFiles()) {
+    if (byFile.size() > MemoryBounds.maxFiles(limits)) {
       throw DataErrors.failed(
           "%s lists more than the %d images that this heap can: raise -Xmx by TRIBUTARY_JAVA_OPTS"
-              .formatted(source.path(), limits.maxFiles()),
+              .formatted(source.path(), MemoryBounds.maxFiles(limits)),
           null);
     }
   }
