@@ -202,6 +202,8 @@ public final class JobLine {
       boolean counts = site.state().equals(step) && site.total() != null;
       if (counts) {
         counted.put(site.site(), site);
+      } else if (site.state().equals("offered") || site.state().equals("accepted")) {
+        counted.remove(site.site()); // it has restarted
       }
       JobStatus.Site seen = OUT.contains(site.state()) ? null : counted.get(site.site());
       if (seen != null) {
@@ -211,7 +213,7 @@ public final class JobLine {
     }
     String left = "";
     if (status.headExchange() != null) {
-      left = total == 0 ? "" : timeLeft.after(now, done, total);
+      left = done == total ? "" : timeLeft.after(now, done, total);
     } else if (status.round() > 0 && status.roundsAtMost() == null) {
       long part = judging ? ROUND : total == 0 ? 0 : ROUND * done / total;
       // The first round also loads and encodes, so the later ones are timed anew.

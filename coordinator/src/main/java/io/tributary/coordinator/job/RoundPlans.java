@@ -20,6 +20,7 @@ import io.tributary.coordinator.round.SiteState;
 import io.tributary.coordinator.round.SiteTask.Patience;
 import io.tributary.coordinator.round.SiteTasks;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -83,6 +84,11 @@ public final class RoundPlans {
     int cohort = rules.cohort();
     int quorum = rules.quorum();
     Set<SiteName> unresponsive = context.progress().unresponsive();
+    Set<SiteName> responsive = new HashSet<>(here);
+    responsive.removeAll(unresponsive);
+    if (lacksMostData(responsive)) {
+      unresponsive = Set.of();
+    }
     var masks = context.masks().map(JobMasks::plan);
     Overtime overtime =
         context.overtime(Timeout.DEADLINE, rules.deadlineMillis(), new Overtime(quorum));

@@ -51,6 +51,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
@@ -85,6 +86,7 @@ abstract class VirtualFederation {
   List<String> capabilitiesOfE = Caller.CAPABILITIES;
   Clock clock = Clock.systemUTC();
   boolean masks = true;
+  boolean deployed;
   CoordinatorCore core;
 
   @BeforeAll
@@ -276,7 +278,11 @@ abstract class VirtualFederation {
                 masks ? Optional.of(new SiteCertificates(receipts.root())) : Optional.empty(),
                 Optional.empty(),
                 Optional.empty()));
-    core.start();
+    if (deployed) {
+      core.start(Set::of);
+    } else {
+      core.start();
+    }
     List.copyOf(clients.keySet()).forEach(this::start);
   }
 
@@ -296,7 +302,7 @@ abstract class VirtualFederation {
                 SiteTraining.AS_THE_JOB_SAYS,
                 ReconnectBounds.DEFAULT,
                 WireLimits.DEFAULT,
-                SessionBounds.PATIENT,
+                deployed ? SessionBounds.DEFAULT : SessionBounds.PATIENT,
                 false,
                 0,
                 null),

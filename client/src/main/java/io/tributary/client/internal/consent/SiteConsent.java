@@ -378,6 +378,8 @@ public final class SiteConsent {
    */
   public boolean isAwayFor(String id) {
     AnnouncedRun run = runs.get(id);
-    return run != null && (run.told == null || !run.told.agrees());
+    // While a first answer waits for the data, the coordinator goes by the one before the restart.
+    return run != null
+        && (run.told == null ? run.finding().kind() != Kind.READING : !run.told.agrees());
   }
 }
