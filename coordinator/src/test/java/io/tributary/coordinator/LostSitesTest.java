@@ -324,7 +324,7 @@ class LostSitesTest {
 
   @Test
   @Tag("slow")
-  void aSiteThatNeverFinishesIsAnnouncedAndGivenAWeekAndItsJobCanBeResumed() throws IOException {
+  void aSlowSiteIsAnnouncedAndOutlastsAWeekOnlyWhileItCountsItsSteps() throws IOException {
     serve("north");
     Path events = home.resolve("events.txt");
     Site north = connect("north");
@@ -343,6 +343,9 @@ class LostSitesTest {
       }
       assertThat(view("study").reason()).startsWith("waits for north: training, 83% done");
       timer.advance(60_000);
+      assertThat(view("study").state()).isEqualTo("running");
+      north.listener.control(north.connection, ClientMessages.progress(task, 0, 0));
+      timer.advance(1_000);
       assertThat(view("study").state()).isEqualTo("failed");
       assertThat(view("study").reason()).contains("the limit of 7 days");
       now(core.jobs().resume("study"));

@@ -52,7 +52,7 @@ final class DataReaderTest {
 
     assertThat(texts(read(source))).containsExactly(text);
     assertThatThrownBy(() -> DataReader.read(source, DataLimits.builder().maxBytes(25_000).build()))
-        .hasMessageContaining("the bound is 25000");
+        .hasMessageContaining("more than 25000 bytes of text");
   }
 
   @Test

@@ -191,8 +191,7 @@ class SlowSiteTest {
   @Test
   void aSiteThatMakesProgressIsAwaitedForTenDays() {
     Slow slow = slow(TaskId.Kind.TRAIN, both().quorum(1));
-    slow.stepMillis = 5 * MINUTE;
-    slow.steps = 3_000;
+    slow.steps = 10 * 24 * 120;
 
     assertBothCountAtOnce();
   }

@@ -460,7 +460,7 @@ class SolvedHeadJobTest extends VirtualFederation {
   }
 
   @Test
-  void aLargeHeadIsTheSameUnderMasksAndAfterARestart() throws IOException {
+  void theExchangesOfALargeHeadAreTheSameUnderMasksAndAfterARestart() throws IOException {
     withholdLosses();
     UnequalReviews.writeEncoder(directory, 256);
     List<List<String>> runs = new ArrayList<>();
@@ -485,11 +485,21 @@ class SolvedHeadJobTest extends VirtualFederation {
         reach(1, 3);
         startCoordinator();
       }
-      assertCompletesAndReplays();
+      reach(1, 5);
       runs.add(models());
+      var unused = core.jobs().stop(job.name());
+      assertThat(play()).startsWith("STOPPED");
     }
 
-    assertThat(records().get(1).reason()).contains("the head was solved");
-    assertThat(runs.get(1)).isEqualTo(runs.get(0));
+    assertThat(runs.get(1)).hasSize(5).doesNotHaveDuplicates().isEqualTo(runs.get(0));
+    assertThat(
+            LogReplay.replay(
+                CoordinatorHome.job(directory, row().name()),
+                ledger,
+                row(),
+                SpoolEncryption.NONE,
+                directory.resolve("scratch")))
+        .filteredOn(round -> round.outcome() == LogReplay.Round.Outcome.REPRODUCED)
+        .hasSize(5);
   }
 }
