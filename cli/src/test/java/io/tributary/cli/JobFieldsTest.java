@@ -48,7 +48,6 @@ class JobFieldsTest {
   private static final String FINE_TUNING =
       """
       name: notes
-      rounds: 3
       model: {from: HuggingFaceTB/SmolLM2-135M-Instruct, tuning: {kind: lora}}
       """;
   private static final String FROM_SCRATCH =

@@ -107,6 +107,14 @@ public final class DataCoverage {
                         : ""));
   }
 
+  /** Says of a queued job that its rounds are not settled yet. */
+  public Optional<String> openRounds(Supplier<Optional<StatedJob>> stated) {
+    return TunedDefaults.followsData(job)
+            && stated.get().filter(keys -> FittedRounds.applies(keys, job)).isPresent()
+        ? Optional.of("The job makes more and shorter rounds if a site turns out to be large.")
+        : Optional.empty();
+  }
+
   /** Warns of open rounds that could not be fitted to the largest site. */
   public Optional<String> longRounds(Supplier<Optional<StatedJob>> stated) {
     long largest =

@@ -1,38 +1,70 @@
 package io.tributary.coordinator.job;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import io.tributary.common.base.UnresolvedJob;
-import io.tributary.common.model.TransformerConfig;
-import io.tributary.common.model.BaseModel;
-import java.util.List;
-import io.tributary.common.job.JobSpec;
-import java.nio.charset.StandardCharsets;
-import io.tributary.common.time.Durations;
-import net.jqwik.api.ForAll;
-import io.tributary.common.base.TunedDefaults;
+
 import io.tributary.common.base.FittedRounds;
+import io.tributary.common.base.TunedDefaults;
+import io.tributary.common.base.UnresolvedJob;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.BaseModel;
+import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.time.Durations;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Test;
+import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
+import org.junit.jupiter.api.Test;
+
 class LargeSitePlanTest {
-private final JobSpec job = UnresolvedJob.of("{name: a, model: {from: a}}".getBytes(StandardCharsets.UTF_8), "the job").orElseThrow().resolved(TransformerConfig.preset("gpt-tiny").edit().base(new BaseModel("a", null, "0".repeat(64), 1, false, false)).build(), null, () -> 2);
+  private final JobSpec job =
+      UnresolvedJob.of("{name: a, model: {from: a}}".getBytes(StandardCharsets.UTF_8), "the job")
+          .orElseThrow()
+          .resolved(
+              TransformerConfig.preset("gpt-tiny")
+                  .edit()
+                  .base(new BaseModel("a", null, "0".repeat(64), 1, false, false))
+                  .build(),
+              null,
+              () -> 2);
 
-private static long examplesRead(JobSpec job, long size) { return (long) TunedDefaults.atSite(job, size).steps() * job.local().batchSize() * job.rounds(); }
+  private static long examplesRead(JobSpec job, long size) {
+    return (long) TunedDefaults.atSite(job, size).steps() * job.local().batchSize() * job.rounds();
+  }
 
-@Property(tries = 40, seed = "99") void roundsAreBoundedAndEverySiteMakesOnePass(@ForAll @IntRange(min = 70_000, max = 20_000_000) int largest, @ForAll @IntRange(min = 10, max = 70_000) int other) {
-JobSpec fitted = FittedRounds.of(job, FittedRounds.rounded(largest));
+  @Property(tries = 40, seed = "99")
+  void roundsAreBoundedAndEverySiteMakesOnePass(
+      @ForAll @IntRange(min = 70_000, max = 20_000_000) int largest,
+      @ForAll @IntRange(min = 10, max = 70_000) int other) {
+    JobSpec fitted = FittedRounds.of(job, FittedRounds.rounded(largest));
 
-assertThat(TunedDefaults.atSite(fitted, largest).steps()).isBetween(512, 1_024);
-for (long size : List.of(largest, other)) { assertThat(examplesRead(fitted, size)).isBetween(size, size + (long) fitted.rounds() * job.local().batchSize()); }
-assertThat(IntStream.rangeClosed(1, fitted.rounds()).filter(fitted::evaluates)).hasSizeBetween(3, job.rounds()); }
+    assertThat(TunedDefaults.atSite(fitted, largest).steps()).isBetween(512, 1_024);
+    for (long size : List.of(largest, other)) {
+      assertThat(examplesRead(fitted, size))
+          .isBetween(size, size + (long) fitted.rounds() * job.local().batchSize());
+    }
+    assertThat(IntStream.rangeClosed(1, fitted.rounds()).filter(fitted::evaluates))
+        .hasSizeBetween(3, job.rounds());
+  }
 
-@Test void smallSitesTellNothingAndKeepTheirJob() { assertThat(FittedRounds.rounded(8_192)).isZero(); assertThat(FittedRounds.of(job, 0)).isEqualTo(job); }
+  @Test
+  void smallSitesTellNothingAndKeepTheirJob() {
+    assertThat(FittedRounds.rounded(8_192)).isZero();
+    assertThat(FittedRounds.of(job, 0)).isEqualTo(job);
+  }
 
-@Test void theForecastFollowsTheSlowestSiteAfterTenSeconds() { Forecast forecast = new Forecast(job);
-for (String site : List.of("slow", "fast")) { assertThat(forecast.heard(site, 1, 1_000, 50_000)).isEmpty(); }
-assertThat(forecast.heard("slow", 10, 1_000, 59_000)).isEmpty();
+  @Test
+  void theForecastFollowsTheSlowestSiteAfterTenSeconds() {
+    Forecast forecast = new Forecast(job);
+    for (String site : List.of("slow", "fast")) {
+      assertThat(forecast.heard(site, 1, 1_000, 50_000)).isEmpty();
+    }
+    assertThat(forecast.heard("slow", 10, 1_000, 59_000)).isEmpty();
 
-// Six evaluations of 1,000 seconds, and training on nine times as much at 2.5 times the cost.
-assertThat(forecast.heard("slow", 11, 1_000, 60_000).orElseThrow()).contains(Durations.roughly(28_500), "at the pace of slow", "local.steps");
-assertThat(forecast.heard("fast", 500, 1_000, 60_000)).isEmpty(); } }
+    // Six evaluations of 1,000 seconds, and training on nine times as much at 2.5 times the cost.
+    assertThat(forecast.heard("slow", 11, 1_000, 60_000).orElseThrow())
+        .contains(Durations.roughly(28_500), "at the pace of slow", "local.steps");
+    assertThat(forecast.heard("fast", 500, 1_000, 60_000)).isEmpty();
+  }
+}

@@ -68,7 +68,7 @@ class WindowExamplesTest {
   void heldOutPartIsAsLargeAsAsked(
       @ForAll @IntRange(min = 20, max = 100_000) int length, @ForAll long seed) {
     WindowExamples corpus = split(length, 64, 0.1, seed);
-    assertThat(corpus.heldOutWithin(0, length)).isEqualTo((int) Math.round(length * 0.1));
+    assertThat(corpus.heldOutWithin(0, length)).isEqualTo(Math.round(length * 0.1));
     assertThat(corpus.trainingCount()).isPositive();
   }
 

@@ -111,7 +111,7 @@ class FrozenFeaturesTest {
   void neitherTheDiskNorASmallCacheNorEncodingAheadChangesABit() {
     LabelledTexts texts = new LabelledTexts(TextTokens.ofBytes(TinyModel.text(200)));
     for (int i = 0; i < 24; i++) {
-      texts.add(8 * i, 8 * i + 1 + i % 7, i % 2);
+      texts.add(8L * i, 8L * i + 1 + i % 7, i % 2);
     }
     Examples examples = new LabelledExamples(texts, TokenMarks.BYTES, 6, 0.25, 1).training(0, 0);
     for (int room : new int[] {3, 99}) {

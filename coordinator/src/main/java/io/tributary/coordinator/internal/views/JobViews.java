@@ -203,7 +203,10 @@ public final class JobViews {
             Stream.of(
                     stored.note(row).stream(),
                     method.stream(),
-                    coverage.longRounds(() -> stored.stated(row)).stream())
+                    (row.state() == JobState.QUEUED
+                            ? coverage.openRounds(() -> stored.stated(row))
+                            : coverage.longRounds(() -> stored.stated(row)))
+                        .stream())
                 .flatMap(notes -> notes),
             row.state().isEnded()
                 ? coverage.shortfalls().stream()
