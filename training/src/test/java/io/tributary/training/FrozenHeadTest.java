@@ -46,7 +46,7 @@ class FrozenHeadTest {
     byte[] text = TinyModel.text(200);
     LabelledTexts texts = new LabelledTexts(TextTokens.ofBytes(text));
     for (int i = 0; i < 24; i++) {
-      texts.add(8 * i, 8 * i + 1 + i % 7, i % 3);
+      texts.add(8L * i, 8L * i + 1 + i % 7, i % 3);
     }
     return new LabelledExamples(texts, TokenMarks.BYTES, 6, 0.25, 1);
   }
