@@ -32,7 +32,7 @@ final class LateSites {
           && site.reason() != null
           && !site.reason().contains("the round had its")) {
         missedRounds.merge(site.site(), 1, Integer::sum);
-        reasons.put(site.site(), site.reason());
+        reasons.putIfAbsent(site.site(), site.reason()); // later ones follow from the first
       }
     }
   }

@@ -86,7 +86,10 @@ public final class RoundPlans {
     Set<SiteName> unresponsive = context.progress().unresponsive();
     Set<SiteName> responsive = new HashSet<>(here);
     responsive.removeAll(unresponsive);
-    if (lacksMostData(responsive)) {
+    boolean fitted = FittedRounds.isFitted(context.spec());
+    boolean flexible = context.isFlexible(Timeout.DEADLINE, rules.deadlineMillis());
+    // A small site ends a fitted round at once, so a site that is not awaited never counts again.
+    if (fitted && (!flexible || lacksMostData(responsive))) {
       unresponsive = Set.of();
     }
     var masks = context.masks().map(JobMasks::plan);
@@ -118,7 +121,7 @@ public final class RoundPlans {
     Pace pace = context.pace();
     long gatherMillis =
         absent > 0 && connected + absent >= rules.selectedSites() ? 0 : pace.gatherMillis();
-    if (lacksMostData(here)) {
+    if (fitted && flexible && lacksMostData(here)) {
       gatherMillis = rules.startWaitMillis();
     }
     return new RoundPlan(
@@ -148,10 +151,7 @@ public final class RoundPlans {
    * those sites have missed a dozen.
    */
   private boolean lacksMostData(Set<SiteName> present) {
-    if (!FittedRounds.isFitted(context.spec())
-        || !context.isFlexible(Timeout.DEADLINE, context.spec().round().deadlineMillis())) {
-      return false;
-    }
+
     List<RoundRecord> recent = history.recent();
     Map<String, Long> weights = new HashMap<>();
     recent.stream()

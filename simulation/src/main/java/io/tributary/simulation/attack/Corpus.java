@@ -358,7 +358,7 @@ public sealed interface Corpus {
               job,
               all,
               TokenMarks.BYTES,
-              i -> new SingleTexts.Text(i * (WINDOW + 1), (i + 1) * (WINDOW + 1), -1));
+              i -> new SingleTexts.Text(i * (WINDOW + 1L), (i + 1) * (WINDOW + 1L), -1));
       work.accept(engine.use(job).byRecord(weights, texts));
     }
   }

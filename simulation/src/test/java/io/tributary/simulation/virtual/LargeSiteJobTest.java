@@ -7,14 +7,17 @@ import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.wire.TaskId;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.RoundRecord;
+import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -101,5 +104,23 @@ class LargeSiteJobTest extends VirtualFederation {
         .extracting(RoundRecord.Site::state)
         .containsOnly("folded");
     assertThat(directory.resolve("a/work")).isEmptyDirectory();
+  }
+
+  @Test
+  void aLargeSiteThatMissesOneStatedDeadlineIsAwaitedInTheNextRound() throws IOException {
+    begin("local: {head: trained}, round: {cohort: 2, quorum: 1, deadline-millis: 20000}");
+    passes =
+        (site, message) ->
+            !(site.equals("a")
+                && message.hasTaskOffer()
+                && TaskId.fromProto(message.getTaskOffer().getKey()).kind() == TaskId.Kind.TRAIN);
+
+    assertThat(play()).startsWith("COMPLETED");
+    assertThat(JobViews.records(ledger, row()))
+        .filteredOn(record -> record.round() > 0)
+        .hasSize(6)
+        .allMatch(record -> record.reason().startsWith("the deadline of 20 s passed"));
+    assertThat(new JobViews(ledger, directory, JobRow::shownState).notes(row(), List::of))
+        .anyMatch(note -> note.matches("The rounds lost about 99.. % .* deadline of 20 s.*"));
   }
 }
