@@ -126,7 +126,7 @@ class LabelledExamplesTest {
     LabelledTexts texts = new LabelledTexts(TextTokens.ofIds(ids));
     for (int i = 0; i < count; i++) {
       ids[5 * i + 4] = i;
-      texts.add(5 * i, 5 * i + 5, i % 3);
+      texts.add(5L * i, 5L * i + 5, i % 3);
     }
     return texts;
   }
