@@ -110,7 +110,7 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
     }
     reading.ifPresent(out::println);
     say(
-        "Each round is scored on %s. A lower loss is better.",
+        "Rounds are scored on %s. A lower loss is better.",
         onTest ? "the test data" : "the sites' validation data");
     if (objective == Objective.CLASSIFICATION && !noisyLoss) {
       say(

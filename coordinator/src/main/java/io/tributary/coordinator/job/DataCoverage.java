@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -104,7 +105,16 @@ public final class DataCoverage {
                         ? " Before and after that, it encodes "
                             + encoded()
                             + " and solves the head."
-                        : ""));
+                        : "")
+                    + fittedRounds());
+  }
+
+  private String fittedRounds() {
+    return FittedRounds.isFitted(job)
+        ? " To keep the largest site's rounds short, it has %s of them, and scores %s."
+            .formatted(
+                job.rounds(), IntStream.rangeClosed(1, job.rounds()).filter(job::evaluates).count())
+        : "";
   }
 
   /** Says of a queued job that its rounds are not settled yet. */
