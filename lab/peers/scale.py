@@ -101,7 +101,7 @@ AXES = {
     "megabytes": Axis(10, running_text),
     "conversations": Axis(20_000, conversations),
     "images": Axis(5_000, images),
-    "classes": Axis(1_000, lambda folder, count: labelled(folder, unequal(20_000), count)),
+    "classes": Axis(1_000, lambda folder, count: labelled(folder, unequal(10_000), count)),
     "sites": Axis(20, lambda folder, count: labelled(folder, [200] * count, 20)),
 }
 
