@@ -64,7 +64,7 @@ public final class Preparations {
             .isPresent();
   }
 
-  /** Refuses for now while the job's texts are in work. That spares a look at the files. */
+  /** Refuses while the job's texts are being tokenized. That spares a look at the files. */
   public void requireNotRunning(JobSpec job) {
     if (WorkScope.current().isPresent()
         && isAwaited(job)
