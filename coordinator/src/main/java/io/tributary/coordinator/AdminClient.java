@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.netty.handler.ssl.SslContext;
 import io.tributary.common.analysis.result.TableOne.Part;
 import io.tributary.common.audit.Audit;
+import io.tributary.common.base.CachedStarts;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
@@ -17,8 +18,6 @@ import io.tributary.common.history.Histories;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.keys.JobKeys;
-import io.tributary.common.model.BaseFiles;
-import io.tributary.common.model.BaseModel;
 import io.tributary.common.older.KnownFallbacks;
 import io.tributary.common.page.PageServer;
 import io.tributary.common.store.Json;
@@ -26,7 +25,6 @@ import io.tributary.common.tls.SiteName;
 import io.tributary.common.tls.TlsContexts;
 import io.tributary.common.tls.TlsMaterial;
 import io.tributary.common.tls.TlsProvider;
-import io.tributary.common.wire.AdminHttp;
 import io.tributary.common.wire.Route;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.common.wire.WireClient;
@@ -36,6 +34,7 @@ import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.store.HomeBases;
+import io.tributary.coordinator.store.ModelUploads;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -77,7 +76,7 @@ public final class AdminClient implements JobReader {
   private static final int CHECK_TIMEOUT_MILLIS = 60_000;
 
   private static final Duration SUBMISSION_PATIENCE = Duration.ofMinutes(2);
-  private static final int MAX_UPLOAD_QUESTIONS = 200;
+
   private static final String FORBIDDEN = " (status 403)";
   private static final String NO_FALLBACKS = "the coordinator keeps no fallbacks";
   private static final String NO_HISTORIES = "the coordinator keeps no histories";
@@ -154,7 +153,10 @@ public final class AdminClient implements JobReader {
   private JobView submit(Submission submission, LongConsumer uploaded) {
     JobSpec job = submission.job();
     if (job.model().base() != null) {
-      upload(job.model().base(), uploaded);
+      ModelUploads uploads =
+          new ModelUploads((path, body) -> as(post(path, body), HomeBases.Upload.class));
+      CachedStarts.find(job).ifPresent(uploads::sendStart);
+      uploads.sendBase(job.model().base(), uploaded);
       Histories.ofBase(job.model().base()).ifPresent(this::upload);
     }
 
@@ -190,13 +192,19 @@ public final class AdminClient implements JobReader {
             return offer(path, new Submission(older.get(0), older, submission.openKeys()));
           }
         }
-        if (submission.isPlain() || !plain.hasNext() || !e.getMessage().contains("unknown key ")) {
+        boolean tooNew =
+            e.getMessage().contains("unknown key ")
+                || (e.getMessage().contains("local.head") && e.getMessage().contains("continued"));
+        if (submission.isPlain() || !plain.hasNext() || !tooNew) {
           throw e;
         }
         if (Exchanges.needSecondVersion(sent)) { // it would drop local.head in silence
           LoggerFactory.getLogger(AdminClient.class)
               .warn(
-                  "The job trains its head, which is weaker, because the coordinator is of an older release.");
+                  "The job {}, because the coordinator is of an older release.",
+                  Exchanges.continueHead(sent)
+                      ? "may forget the classes without new records"
+                      : "trains its head, which is weaker");
           List<JobSpec> older =
               submission.fallbacks().stream()
                   .filter(job -> !Exchanges.needSecondVersion(job))
@@ -261,27 +269,6 @@ public final class AdminClient implements JobReader {
     }
   }
 
-  /**
-   * Goes on where an earlier upload was cut. If that had left wrong bytes, the second pass sends
-   * all.
-   */
-  private void upload(BaseModel base, LongConsumer uploaded) {
-    for (int passes = 0, asked = 0; passes <= 2 && asked < MAX_UPLOAD_QUESTIONS; asked++) {
-      HomeBases.Upload there =
-          as(post("/v1/bases", ConfigReader.toCanonicalJson(base)), HomeBases.Upload.class);
-      if (there.whole()) {
-        return;
-      }
-      if (there.bytes() < base.bytes() && ++passes <= 2) {
-        sendFrom(there.bytes(), base, uploaded);
-      }
-    }
-    throw failed(
-        "the base model "
-            + base
-            + " does not arrive whole: check the coordinator's disk, and submit the job again");
-  }
-
   private void upload(HistoryFile ofBase) {
     try {
       post("/v1/histories", ofBase.bytes());
@@ -292,23 +279,6 @@ public final class AdminClient implements JobReader {
       LoggerFactory.getLogger(AdminClient.class)
           .warn(
               "The coordinator is of an older release, so the model will lack the history of its base.");
-    }
-  }
-
-  private void sendFrom(long first, BaseModel base, LongConsumer uploaded) {
-    Path file = BaseFiles.locate(base);
-    try (InputStream in = Files.newInputStream(file)) {
-      in.skipNBytes(first);
-      for (long at = first; at < base.bytes(); at += AdminHttp.MAX_REQUEST_BYTES) {
-        uploaded.accept(
-            post(
-                    "/v1/bases/" + base.digest() + "/bytes/" + at,
-                    in.readNBytes(AdminHttp.MAX_REQUEST_BYTES))
-                .path("bytes")
-                .asLong());
-      }
-    } catch (IOException e) {
-      throw failed(file + " cannot be read (" + OneLine.of(e) + "): submit the job again", e);
     }
   }
 
@@ -529,6 +499,8 @@ public final class AdminClient implements JobReader {
     String message = body.path("error").asText();
     if ((code == 404 && path.equals("/v1/bases")) || message.contains("unknown key model.base")) {
       return failed("the coordinator must upgrade Tributary: it does not know model.from");
+    } else if (code == 404 && path.equals("/v1/models")) {
+      return failed(ModelUploads.NO_MODELS);
     } else if (code == 404 && path.equals("/v1/links")) {
       return failed("the coordinator must upgrade Tributary: it makes no links for other machines");
     } else if (code == 404 && path.matches("/v1/jobs/[^/]+/(fetch|delete)")) {

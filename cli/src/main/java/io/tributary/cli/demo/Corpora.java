@@ -111,7 +111,7 @@ public final class Corpora {
               engine, SiteData.read(source, imported.resolve(PretrainedModel.TOKENIZER_FILE)))
           .encode(
               job,
-              Baseline.firstWeights(job.modelConfig(), job.seed(), imported),
+              Baseline.firstWeights(job, imported),
               () -> shown.at("encoding mail", done.incrementAndGet(), encoded.size()),
               (features, label) -> {
                 rows.add(Arrays.copyOf(features, features.length + 1));

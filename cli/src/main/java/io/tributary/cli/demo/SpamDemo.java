@@ -81,7 +81,7 @@ public final class SpamDemo extends Demo<SpamResult> {
   private record Prepared(JobSpec job, FederationHome home, Path imported) {
     /** The weights that the coordinator started from: they follow from the job and the import. */
     float[] initialWeights() throws IOException {
-      return Baseline.firstWeights(job.modelConfig(), job.seed(), imported);
+      return Baseline.firstWeights(job, imported);
     }
   }
 

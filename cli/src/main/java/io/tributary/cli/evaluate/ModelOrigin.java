@@ -5,6 +5,7 @@ import io.tributary.cli.predict.AskedModel;
 import io.tributary.client.scoring.Baseline;
 import io.tributary.client.scoring.FinishedJob;
 import io.tributary.common.algorithm.LocalTraining;
+import io.tributary.common.base.CachedStarts;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.DataRules;
@@ -13,7 +14,6 @@ import io.tributary.common.job.ModelSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.model.ModelConfig;
-import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.RecurrentConfig;
 import io.tributary.common.model.VisionRules;
 import java.io.IOException;
@@ -22,7 +22,6 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,21 +55,21 @@ public final class ModelOrigin {
   }
 
   private @Nullable Path imported() throws IOException {
-    if (initialDigest().isEmpty() || !Files.isDirectory(model.home().resolve("imported"))) {
-      return null;
-    }
-    try (Stream<Path> all = Files.list(model.home().resolve("imported"))) {
-      return all.filter(path -> new ModelDirectory(path).describes(initialDigest().orElseThrow()))
-          .findAny()
-          .orElse(null);
-    }
+    Path imported = model.home().resolve("imported");
+    return job.isEmpty()
+        ? null
+        : CachedStarts.find(
+                job.get(), Files.isDirectory(imported) ? imported : model.path().resolve(".."))
+            .orElse(null);
   }
 
   /** Null if the job started from a model that is not at hand. */
   public float @Nullable [] firstWeights() throws IOException {
     return initial == null && initialDigest().isPresent()
         ? null
-        : Baseline.firstWeights(config, job.map(JobSpec::seed).orElse(0L), initial);
+        : job.isPresent()
+            ? Baseline.firstWeights(job.get(), initial)
+            : Baseline.firstWeights(model.description(), initial);
   }
 
   /** An export or an import has nothing that tells what it was before training. */

@@ -345,7 +345,23 @@ final class JobCommand extends Noun {
 
     @Override
     public Integer call() {
-      return start(waiting, () -> submit(resolve(StatedJobs.read(job))));
+      return start(waiting, () -> submitFile(StatedJobs.read(job)));
+    }
+
+    private JobView submitFile(StatedJob stated) {
+      try {
+        return submit(resolve(stated));
+      } catch (UserErrorException e) {
+        if (stated.continuedWeights() == null
+            || !String.valueOf(e.getMessage()).startsWith("model.initial-weights")) {
+          throw e;
+        }
+        err()
+            .println(
+                BestRound.WARNING
+                    + "The coordinator cannot continue this model, perhaps because it is older. So the model becomes a new base, and with other classes its head starts from chance.");
+        return submit(resolve(StatedJobs.withMergedBase(stated)));
+      }
     }
   }
 

@@ -2,14 +2,12 @@ package io.tributary.client.scoring;
 
 import io.tributary.client.train.internal.data.ScoringSet;
 import io.tributary.common.algorithm.LocalTraining;
+import io.tributary.common.base.FirstWeights;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.InitialWeights;
-import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
-import io.tributary.common.model.StartingWeights;
-import io.tributary.common.tensor.Layout;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.usage.Require;
 import io.tributary.training.TrainingDivergedException;
@@ -121,28 +119,29 @@ public final class Baseline {
    * The weights of a job's round 0, from the directory of its {@code model.initial-weights} if it
    * has those.
    */
-  public static float[] firstWeights(ModelConfig model, long seed, @Nullable Path initial)
+  public static float[] firstWeights(JobSpec job, @Nullable Path initial) throws IOException {
+    return initial == null
+        ? InitialWeights.create(job.modelConfig().layout(), job.seed())
+        : checked(new FirstWeights(job, new ModelDirectory(initial)));
+  }
+
+  /** The same for a model whose job is not known. */
+  public static float[] firstWeights(ModelDescription model, @Nullable Path initial)
       throws IOException {
-    Layout layout = model.layout();
-    if (initial == null) {
-      return InitialWeights.create(layout, seed);
-    }
-    ModelDirectory directory = new ModelDirectory(initial);
-    ModelDescription source = directory.description();
+    return initial == null
+        ? InitialWeights.create(model.config().layout(), 0)
+        : checked(
+            new FirstWeights(
+                model.config(), 0, model.classes(), false, new ModelDirectory(initial)));
+  }
+
+  private static float[] checked(FirstWeights first) throws IOException {
     try {
-      StartingWeights.requireSameMeaning(model, source.config());
-      StartingWeights.requireFit(layout, source.config().layout());
+      first.requireFit(null);
     } catch (IllegalArgumentException e) {
       throw UserErrorException.usage("--initial-weights do not fit: " + e.getMessage(), e);
     }
-    directory.check(source.digest(), source.config().layout().parameterCount());
-    float[] weights = new float[layout.parameterCount()];
-    try (StartingWeights stream =
-        StartingWeights.open(
-            layout, seed, source.config().layout(), directory.weightsFile(source.digest()))) {
-      stream.next(weights, weights.length);
-    }
-    return weights;
+    return first.toArray();
   }
 
   /** Trains as well as {@link BaselineTraining} can, and scores the model on each of these sets. */

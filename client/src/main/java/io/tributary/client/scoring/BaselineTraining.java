@@ -9,6 +9,7 @@ import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.head.HeadSolver;
 import io.tributary.common.head.HeadSums;
 import io.tributary.common.head.LastLayer;
+import io.tributary.common.head.SolverScratch;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.tls.SiteName;
 import io.tributary.training.TrainingDivergedException;
@@ -116,7 +117,9 @@ final class BaselineTraining {
 
   /** Solves the head, trains the adapters, and solves it again. Longer training is not tried. */
   private List<Checkpoint> solved(float[] first) {
-    HeadSolver solver = new HeadSolver(Exchanges.layer(job).shape());
+    HeadSolver solver =
+        new HeadSolver(
+            Exchanges.layer(job).shape(), Exchanges.continueHead(job), SolverScratch.IN_MEMORY);
     try {
       Run run = new Run(solve(solver, first), ServerRules.DEFAULT, 1, "step");
       validate(run.weights, training.trainingCount());

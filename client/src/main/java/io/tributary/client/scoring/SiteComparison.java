@@ -8,6 +8,7 @@ import io.tributary.client.data.SiteData;
 import io.tributary.client.internal.home.SpendFile;
 import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.TrainingChoices;
+import io.tributary.common.base.CachedStarts;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.usage.Require;
@@ -42,10 +43,13 @@ public final class SiteComparison {
       ScoringProgress progress)
       throws IOException {
     Baseline.requirePossible(finished.job());
-    Baseline.requireStart(finished.job(), initialWeights);
+    Path start =
+        initialWeights != null
+            ? initialWeights
+            : CachedStarts.find(finished.job(), finished.model().path().resolve("..")).orElse(null);
+    Baseline.requireStart(finished.job(), start);
     float[] federated = finished.model().weights(finished.model().description());
-    float[] first =
-        Baseline.firstWeights(finished.job().modelConfig(), finished.job().seed(), initialWeights);
+    float[] first = Baseline.firstWeights(finished.job(), start);
     progress.at("reading the data", 0, 0);
     SiteData data = read(site, finished, warnings);
     return SiteEngine.with(

@@ -111,7 +111,9 @@ public record LocalTraining(
     /** By local steps and aggregation, like all other tensors. */
     TRAINED,
     /** Solved from clipped sums with noise, under differential privacy. */
-    NOISY;
+    NOISY,
+    /** Solved near the head of the initial weights, so that classes without records are kept. */
+    CONTINUED;
 
     @Override
     public String toString() {

@@ -60,6 +60,7 @@ public final class FineTuningDefaults {
     SGD_RATE(Release.F0BE87FC, Sites.ALL),
     NOISY_HEAD(Release.F0BE87FC, Sites.NEWER),
     SOLVED_HEAD_2(Release.F0BE87FC, Sites.NEWER),
+    CONTINUED_HEAD(Release.F0BE87FC, Sites.NEWER),
     ROUNDS_BY_SIZE(Release.F0BE87FC, Sites.ALL);
 
     /** The releases that read {@code model.from}, newest first. */
@@ -143,10 +144,7 @@ public final class FineTuningDefaults {
     List<String> keys =
         new ArrayList<>(
             List.of("local.steps", "local.epochs", "local.site-steps", "model.head.prior"));
-    // A noisy solve starts from the head that is there, so it forgets no more than training does.
-    if (stated.impliedHead() == null && !stated.isPrivate()) {
-      keys.add("model.initial-weights");
-    }
+
     if (stated.keys().at("/model/tuning/kind").asText().equals("head-only")) {
       keys.add("server");
       stated.keys().path("local").fieldNames().forEachRemaining(key -> keys.add("local." + key));
@@ -155,7 +153,17 @@ public final class FineTuningDefaults {
     return keys.stream()
         .filter(stated::states)
         .findFirst()
-        .map(key -> "the job states " + key + ". To solve it, add local.head: solved");
+        .map(key -> "the job states " + key + ". To solve it, add local.head: solved")
+        .or(() -> whySolvingForgets(stated));
+  }
+
+  private static Optional<String> whySolvingForgets(StatedJob stated) {
+    return stated.startsFromWeights()
+            && stated.impliedHead() == null
+            && !stated.isPrivate()
+            && !stated.continuesHead()
+        ? Optional.of("the job states model.initial-weights. To solve it, add local.head: solved")
+        : Optional.empty();
   }
 
   /** Returns the pooling of a job that states none; null for the checkpoint's own. */

@@ -77,6 +77,7 @@ final class FineTuningResolver {
     job.withObjectProperty("model").remove(List.of("from", "revision", "chat-format", "head"));
     JobKeys.unset(job, SHARED_NOISE);
     replaceTokensByIds();
+    fillFromContinued();
     TransformerConfig start =
         stated.startsFromWeights() && stated.takes(NewDefault.SETTINGS_OF_INITIAL_WEIGHTS)
             ? stated.start()
@@ -109,6 +110,9 @@ final class FineTuningResolver {
     fill("local.head", solvesHead ? "solved" : null, "default for a new head");
     if (solvesHead && stated.isPrivate()) {
       job.withObjectProperty("local").put("head", "noisy");
+    } else if (solvesHead && stated.continuesHead()) {
+      job.withObjectProperty("local").put("head", "continued");
+      reasons.put("local.head", "default for a head that is trained already");
     }
     JobSpec whole = JobKeys.job(job, stated.source());
     if (stated.takes(NewDefault.TRAINED_TOKENS)) {
@@ -116,6 +120,19 @@ final class FineTuningResolver {
     }
     return new StatedJob.Resolved(
         stated, start == null ? whole : stated.withNewHeadIfItHadOne(whole, start.base()), reasons);
+  }
+
+  private void fillFromContinued() {
+    TransformerConfig start = stated.start();
+    if (stated.continuedWeights() != null && start != null) {
+      String why = "as in the model of model.from";
+      fill("model.initial-weights", stated.continuedWeights(), why);
+      if (start.tuning().kind() != TuningRules.Kind.HEAD_ONLY) {
+        JobKeys.of(start.tuning())
+            .properties()
+            .forEach(key -> fill("model.tuning." + key.getKey(), key.getValue(), why));
+      }
+    }
   }
 
   /** The job must have the tensors of its initial weights, and prepare images as their job did. */

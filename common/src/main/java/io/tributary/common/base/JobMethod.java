@@ -9,6 +9,7 @@ import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.keys.HeadObstacles;
 import io.tributary.common.job.internal.keys.JobKeys;
+import io.tributary.common.model.TransformerConfig;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -39,9 +40,11 @@ public final class JobMethod {
               + (Exchanges.shareNoise(job) ? ", whose noise the sites share" : ""));
     }
     String head =
-        Exchanges.areIn(job)
-            ? " with a head that is solved as on pooled data"
-            : hasHead(job) ? " with a head that is trained by local steps" : "";
+        Exchanges.continueHead(job)
+            ? " with a head that is solved close to the earlier one"
+            : Exchanges.areIn(job)
+                ? " with a head that is solved as on pooled data"
+                : hasHead(job) ? " with a head that is trained by local steps" : "";
     return Optional.of(tuning + head + (job.protectsRecords() ? ", under DP-SGD" : ""));
   }
 
@@ -59,6 +62,16 @@ public final class JobMethod {
           "The head is trained and not solved, which is weaker at unequal sites, because "
               + whyTrained(stated, job)
               + ".");
+    }
+    TransformerConfig start = stated.start();
+    if (start != null
+        && start.layout().tensors().stream()
+            .anyMatch(
+                tensor ->
+                    tensor.name().contains(".lora.")
+                        && job.modelConfig().layout().find(tensor.name()).isEmpty())) {
+      lines.add(
+          "The job discards adapters of the model that it continues, because its model.tuning lacks them.");
     }
     if (!stated.isCopy()) {
       List<String> keys =

@@ -5,15 +5,18 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.model.Architecture;
 import io.tributary.common.model.BaseModel;
+import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.HeadRules.Pooling;
 import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.usage.Require;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -26,6 +29,7 @@ import org.slf4j.LoggerFactory;
  * @param model with its base, its head, its chat format and all its positions
  * @param classes of that head
  * @param pooling as the checkpoint was trained; null where there is no choice
+ * @param weights the digest of trained tensors on top of that base, from which the job starts
  */
 @NullMarked
 public record Pretrained(
@@ -33,7 +37,8 @@ public record Pretrained(
     @Nullable List<String> classes,
     @Nullable Pooling pooling,
     boolean embedsSentences,
-    Tokens tokens) {
+    Tokens tokens,
+    @Nullable String weights) {
   private static final Logger LOG = LoggerFactory.getLogger(Pretrained.class);
   private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
 
@@ -57,6 +62,42 @@ public record Pretrained(
     Checks.required("pretrained.model", model);
     Checks.required("pretrained.model.base", model.base());
     Checks.required("pretrained.tokens", tokens);
+  }
+
+  public Pretrained(
+      TransformerConfig model,
+      @Nullable List<String> classes,
+      @Nullable Pooling pooling,
+      boolean embedsSentences,
+      Tokens tokens) {
+    this(model, classes, pooling, embedsSentences, tokens, null);
+  }
+
+  /** Returns it with other outputs of a head that is not the base's own. */
+  public Pretrained withClasses(List<String> others) {
+    Require.range("the number of data.classes", others.size(), 2, HeadRules.MAX_CLASSES);
+    BaseModel base = model.base();
+    Architecture all = base.architecture();
+    if (all != null) {
+      List<Architecture.Tensor> tensors = new ArrayList<>(all.tensors());
+      tensors.replaceAll(
+          tensor ->
+              tensor.name().startsWith(all.output() + ".")
+                  ? Kinds.with(
+                      tensor,
+                      "shape",
+                      Stream.concat(Stream.of(others.size()), tensor.shape().stream().skip(1))
+                          .toList())
+                  : tensor);
+      base = Kinds.with(base, "architecture", Kinds.with(all, "tensors", tensors));
+    }
+    return new Pretrained(
+        model.edit().base(base).head(Kinds.with(model.head(), "classes", others.size())).build(),
+        others,
+        pooling,
+        embedsSentences,
+        tokens,
+        weights);
   }
 
   /**

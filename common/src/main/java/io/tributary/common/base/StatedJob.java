@@ -10,6 +10,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.YamlTree;
 import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.head.ClassMatch;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.job.internal.keys.TableDefaults;
@@ -22,6 +23,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntSupplier;
@@ -146,11 +148,26 @@ public record StatedJob(
 
   /** Initial weights may be of an earlier release, so no newer default may change their tensors. */
   public boolean startsFromWeights() {
-    return states("model.initial-weights");
+    return states("model.initial-weights") || continuedWeights() != null;
+  }
+
+  /** Returns the digest of the model that {@code model.from} names, if the job goes on from it. */
+  public @Nullable String continuedWeights() {
+    return pretrained == null || states("model.initial-weights") ? null : pretrained.weights();
+  }
+
+  /** Whether a solved head stays close to that of the initial weights. */
+  boolean continuesHead() {
+    return keys.at("/local/head").asText().equals(Head.CONTINUED.toString())
+        || (takes(NewDefault.CONTINUED_HEAD)
+            && startsFromWeights()
+            && start != null
+            && pretrained != null
+            && start.head().kind() == pretrained.model().head().kind());
   }
 
   boolean asksForSolvedHead() {
-    return Set.of(Exchanges.SOLVED, Head.NOISY.toString())
+    return Set.of(Exchanges.SOLVED, Head.NOISY.toString(), Head.CONTINUED.toString())
         .contains(keys.at("/local/head").asText());
   }
 
@@ -225,23 +242,44 @@ public record StatedJob(
   /** Returns it with what was read for another job, as far as that still holds. */
   public StatedJob knowing(StatedJob other) {
     Predicate<String> same = key -> JobKeys.at(keys, key).equals(JobKeys.at(other.keys, key));
-    boolean sameModel =
-        unresolved().flatMap(own -> other.unresolved().filter(own::asksNoMoreThan)).isPresent();
+    Pretrained known =
+        unresolved()
+            .flatMap(own -> other.checkpointFor(own, states("model.initial-weights")))
+            .orElse(null);
     boolean sameStart =
-        startsFromWeights() && Stream.of("model.from", "model.initial-weights").allMatch(same);
+        (startsFromWeights() || (known != null && known.weights() != null))
+            && Stream.of("model.from", "model.initial-weights").allMatch(same);
     return new StatedJob(
         keys,
         source,
-        sameModel ? other.pretrained : null,
+        known,
         sameStart ? other.start : null,
         sameStart && readsTheDataOf(other) ? other.impliedHead : null,
         defaults);
   }
 
+  /** A new head can get other classes without reading the checkpoint again. */
+  private Optional<Pretrained> checkpointFor(UnresolvedJob asked, boolean bringsWeights) {
+    UnresolvedJob own = unresolved().filter(asked::asksNoMoreThan).orElse(null);
+    if (own == null || pretrained == null) {
+      return Optional.empty();
+    }
+    if (Objects.equals(asked.classes(), own.classes())) {
+      return Optional.of(pretrained);
+    }
+    boolean fits =
+        asked.classes() != null
+            && pretrained.classes() != null
+            && !pretrained.model().base().classifier()
+            && (bringsWeights || ClassMatch.overlap(asked.classes(), pretrained.classes()));
+    return fits ? Optional.of(pretrained.withClasses(asked.classes())) : Optional.empty();
+  }
+
   /** Returns it for the case that its initial weights are the result of another job. */
   public StatedJob continuing(StatedJob before, JobSpec result) {
     StatedJob next = startingFrom(result.modelConfig());
-    // Solving on other data would forget what the head has learned.
+    // For older sites the head is solved anew, which on other data would forget what it has
+    // learned.
     return Exchanges.areIn(result) && readsTheDataOf(before) ? next.implying(Head.SOLVED) : next;
   }
 

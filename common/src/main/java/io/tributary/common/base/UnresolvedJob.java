@@ -147,10 +147,9 @@ public final class UnresolvedJob {
     return from().equals(other.from()) && Objects.equals(revision(), other.revision());
   }
 
-  /** Whether what was read for another job answers this one too. */
+  /** Whether what was read for another job answers this one too, but for its classes. */
   boolean asksNoMoreThan(UnresolvedJob other) {
     return hasCheckpointOf(other)
-        && Objects.equals(classes, other.classes)
         && head() == other.head()
         && Objects.equals(chatFormat(), other.chatFormat())
         && other.namedTokens().containsAll(namedTokens());

@@ -24,14 +24,21 @@ public final class Exchanges {
   }
 
   /**
-   * Whether it solves a head that release f0be87fc would train: a large one, or one beside error
-   * feedback or a server optimizer's state.
+   * Whether it solves a head as release f0be87fc cannot: a continued one, a large one, or one
+   * beside error feedback or a server optimizer's state.
    */
   public static boolean needSecondVersion(JobSpec job) {
     return areIn(job)
-        && (layer(job).shape().isLarge()
+        && (job.local().head() == LocalTraining.Head.CONTINUED
+            || layer(job).shape().isLarge()
             || job.update().encoding().feedsErrorBack()
             || job.server().optimizer().stateVectors() > 0);
+  }
+
+  /** Whether it solves for a change to the head of its initial weights. */
+  public static boolean continueHead(JobSpec job) {
+    return job.local().head() == LocalTraining.Head.CONTINUED
+        || (areNoisy(job) && job.model().initialWeights() != null);
   }
 
   /** Whether each site adds only a part of that noise. */

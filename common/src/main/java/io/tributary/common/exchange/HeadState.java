@@ -9,6 +9,7 @@ import io.tributary.common.model.KebabCase;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.MathContext;
+import java.util.BitSet;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -71,13 +72,14 @@ public final class HeadState implements SolverState {
   /** The state before the first exchange. */
   public HeadState(JobSpec job, UnaryOperator<Coefficients> scratch) {
     this.job = job;
-    this.solver = new HeadSolver(Exchanges.layer(job).shape(), scratch);
+    this.solver =
+        new HeadSolver(Exchanges.layer(job).shape(), Exchanges.continueHead(job), scratch);
     this.round = Exchanges.areAllOf(job) ? 1 : 0;
   }
 
   @Override
   public void store(StoredFields fields) throws IOException {
-    int format = Exchanges.needSecondVersion(job) ? 2 : 1;
+    int format = Exchanges.continueHead(job) ? 3 : Exchanges.needSecondVersion(job) ? 2 : 1;
     if (fields.count(format) != format) {
       throw new IOException("the state of the head's solver is of a newer version of Tributary");
     }
@@ -89,6 +91,16 @@ public final class HeadState implements SolverState {
 
   /** Returns what follows the model of a sequence. After the last round, that is one too many. */
   public Stage after(int sequence) {
+    Stage next = stageAfter(sequence);
+    return next.isExchange() ? next.withOffsets(solver.offsets(), solver.standardization()) : next;
+  }
+
+  /** Returns the outputs without a training record, once a head is solved. */
+  public Optional<BitSet> untrained() {
+    return solver.hasSolution() ? Optional.of(solver.untrained()) : Optional.empty();
+  }
+
+  private Stage stageAfter(int sequence) {
     int trained = sequence - exchanges;
     if (!solver.phase().isOver()) {
       Stage.Kind kind =
@@ -99,9 +111,13 @@ public final class HeadState implements SolverState {
     } else if (trained == job.rounds() && round == 0) {
       return new Stage(Stage.Kind.CENSUS, trained, 1);
     }
-    // A head that could not be solved is trained with the adapters.
+    // A new head that could not be solved is trained with the adapters.
     return new Stage(
-        solver.hasSolution() ? Stage.Kind.TUNING : Stage.Kind.TRAINING, trained + 1, 0);
+        solver.hasSolution() || Exchanges.continueHead(job)
+            ? Stage.Kind.TUNING
+            : Stage.Kind.TRAINING,
+        trained + 1,
+        0);
   }
 
   /** Returns the solve that the model of a sequence has ended, if any. */

@@ -1,6 +1,9 @@
 package io.tributary.common.exchange;
 
+import io.tributary.common.head.LastLayer;
 import io.tributary.common.head.NoisyQuery;
+import io.tributary.common.head.Standardization;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.wire.ProtocolException;
 import io.tributary.common.wire.v1.JobStage;
 import io.tributary.common.wire.v1.TaskOffer;
@@ -11,11 +14,13 @@ import java.util.List;
  *
  * @param round of the job; 0 while the head is solved before the first
  * @param exchange of the current solve, from 1; 0 for training
- * @param standardization of the vectors in a noisy exchange; else empty
+ * @param standardization of the vectors in a noisy or continued exchange; else empty
+ * @param offsets of the logits, in an exchange of a continued head; else empty
  */
-public record Stage(Kind kind, int round, int exchange, List<Float> standardization) {
+public record Stage(
+    Kind kind, int round, int exchange, List<Float> standardization, List<Float> offsets) {
   public Stage(Kind kind, int round, int exchange) {
-    this(kind, round, exchange, List.of());
+    this(kind, round, exchange, List.of(), List.of());
   }
 
   /** The kinds of work. */
@@ -46,7 +51,23 @@ public record Stage(Kind kind, int round, int exchange, List<Float> standardizat
   }
 
   public Stage asking(NoisyQuery query, List<Float> centreAndScale) {
-    return new Stage(Kind.valueOf(query.name()), round, exchange, centreAndScale);
+    return new Stage(Kind.valueOf(query.name()), round, exchange, centreAndScale, offsets);
+  }
+
+  public Stage withOffsets(List<Float> others, Standardization along) {
+    return others.isEmpty() ? this : new Stage(kind, round, exchange, along.values(), others);
+  }
+
+  /** Returns the parameters with which a site computes its sums. */
+  public float[] shifted(JobSpec job, float[] parameters) {
+    if (offsets.isEmpty()) {
+      return parameters;
+    }
+    LastLayer layer = Exchanges.layer(job);
+    return layer.with(
+        parameters,
+        Standardization.of(layer.shape(), standardization)
+            .shifted(layer.read(parameters), offsets));
   }
 
   public boolean isCensus() {
@@ -72,7 +93,12 @@ public record Stage(Kind kind, int round, int exchange, List<Float> standardizat
           case KIND_UNSPECIFIED, UNRECOGNIZED ->
               throw new ProtocolException("the stage of a task is unknown");
         };
-    return new Stage(kind, stage.getRound(), stage.getExchange(), stage.getStandardizationList());
+    return new Stage(
+        kind,
+        stage.getRound(),
+        stage.getExchange(),
+        stage.getStandardizationList(),
+        stage.getLogitOffsetsList());
   }
 
   public JobStage toProto() {
@@ -81,6 +107,7 @@ public record Stage(Kind kind, int round, int exchange, List<Float> standardizat
         .setRound(round)
         .setExchange(exchange)
         .addAllStandardization(standardization)
+        .addAllLogitOffsets(offsets)
         .build();
   }
 }

@@ -8,6 +8,8 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 
 /**
  * A vector in the layout of a head, read in blocks of whole rows. A large one is never in memory:
@@ -133,9 +135,15 @@ public final class Coefficients {
     if (shape.loss() != HeadShape.Loss.SOFTMAX) {
       return this;
     }
+    float[] means = meanRow(any -> true);
+    return mapRows((output, row) -> Dense.plus(row, -1, means));
+  }
+
+  float[] meanRow(IntPredicate counts) {
     double[] sums = new double[shape.width() + 1];
     IntFunction<float[]> rows = rows();
-    for (int output = 0; output < shape.outputs(); output++) {
+    int[] outputs = IntStream.range(0, shape.outputs()).filter(counts).toArray();
+    for (int output : outputs) {
       float[] row = rows.apply(output);
       for (int i = 0; i < sums.length; i++) {
         sums[i] += row[i];
@@ -143,8 +151,8 @@ public final class Coefficients {
     }
     float[] means = new float[sums.length];
     for (int i = 0; i < sums.length; i++) {
-      means[i] = (float) (sums[i] / shape.outputs());
+      means[i] = (float) (sums[i] / Math.max(1, outputs.length));
     }
-    return mapRows((output, row) -> Dense.plus(row, -1, means));
+    return means;
   }
 }

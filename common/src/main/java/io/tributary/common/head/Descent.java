@@ -14,6 +14,9 @@ final class Descent {
   /** The ridge on the bias of a class that no record has, or all. It would grow without end. */
   private static final double LONE_BIAS_RIDGE = 0.1;
 
+  /** It holds the biases of the present classes level with those of the absent ones. */
+  private static final float CONTINUED_BIAS_RIDGE = 3;
+
   /** A record's least curvature in the first step. That of a rare class grows along the step. */
   private static final double FIRST_CURVATURE = 0.15;
 
@@ -62,7 +65,7 @@ final class Descent {
   }
 
   /** Forgets all that it knew of other vectors. */
-  void begin(HeadSums census, Coefficients start) {
+  void begin(HeadSums census, Coefficients start, boolean continues) {
     for (int output = 0; output < biasRidges.length; output++) {
       double count = census.byOutput[output];
       boolean lone =
@@ -71,7 +74,7 @@ final class Descent {
             case LOGISTIC -> count == 0 || count == (double) census.records;
             case SQUARED -> false;
           };
-      biasRidges[output] = lone ? (float) LONE_BIAS_RIDGE : 0;
+      biasRidges[output] = continues ? CONTINUED_BIAS_RIDGE : lone ? (float) LONE_BIAS_RIDGE : 0;
     }
     if (shape.isLarge()) {
       classMeans =

@@ -2,10 +2,13 @@ package io.tributary.common.head;
 
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Solves a head: from the total of each exchange it makes the head to offer in the next. One solver
@@ -61,6 +64,7 @@ public final class HeadSolver {
   private final HeadShape shape;
   private final FeatureSpace space;
   private final Descent descent;
+  private final @Nullable ContinuedHead continued;
   private final UnaryOperator<Coefficients> scratch;
   private final RidgeSearch search = new RidgeSearch();
   private Phase phase = Phase.CENSUS;
@@ -77,10 +81,12 @@ public final class HeadSolver {
   private boolean beatsEarlier; // the last head that was accepted
 
   public HeadSolver(HeadShape shape) {
-    this(shape, SolverScratch.IN_MEMORY);
+    this(shape, false, SolverScratch.IN_MEMORY);
   }
 
-  public HeadSolver(HeadShape shape, UnaryOperator<Coefficients> scratch) {
+  /** One that continues stays close to the first head that it is offered. */
+  public HeadSolver(HeadShape shape, boolean continues, UnaryOperator<Coefficients> scratch) {
+    this.continued = continues ? new ContinuedHead(shape) : null;
     this.scratch = scratch;
     this.shape = shape;
     this.space = new FeatureSpace(shape);
@@ -106,6 +112,9 @@ public final class HeadSolver {
     search.store(fields);
     space.store(fields);
     descent.store(fields);
+    if (continued != null) {
+      continued.store(fields);
+    }
   }
 
   public Phase phase() {
@@ -119,6 +128,27 @@ public final class HeadSolver {
 
   public double ridge() {
     return search.ridge();
+  }
+
+  /** Returns what sites add to the logits in the next exchange; empty for a new head. */
+  public List<Float> offsets() {
+    return continued == null ? List.of() : continued.offsets();
+  }
+
+  /** A head without a bias takes the offsets along this centre. */
+  public Standardization standardization() {
+    return continued == null
+        ? new Standardization(shape, new float[shape.width()], 1)
+        : continued.standardization();
+  }
+
+  /** Returns the outputs that no training record of the solved head has. */
+  public BitSet untrained() {
+    BitSet none = new BitSet();
+    for (int i = 0; i < earlierCounts.length; i++) {
+      none.set(i, earlierCounts[i] == 0);
+    }
+    return none;
   }
 
   /** Begins another solve, for an encoder or sites that may have changed. */
@@ -136,7 +166,11 @@ public final class HeadSolver {
     solveAgain();
     float[] head = start;
     while (!phase.isOver()) {
-      head = next(Coefficients.of(shape, head), sums.apply(head, phase == Phase.CENSUS)).toArray();
+      head =
+          next(
+                  Coefficients.of(shape, head),
+                  sums.apply(standardization().shifted(head, offsets()), phase == Phase.CENSUS))
+              .toArray();
     }
     return head;
   }
@@ -212,12 +246,16 @@ public final class HeadSolver {
     beatsEarlier = false;
     space.measure(census);
     search.begin();
+    if (continued != null) {
+      continued.begin(hasSolution() ? continued.start() : offered, census, counts);
+    }
     best =
         scratch.apply(
-            (hasSolution() ? space.standardized(offered) : constantHead(census)).centred());
-    descent.begin(census, best);
+            (hasSolution() || continued != null ? standardized(offered) : constantHead(census))
+                .centred());
+    descent.begin(census, best, continued != null);
     phase = validationRecords > 0 ? Phase.SEARCHING : Phase.REFINING;
-    return space.raw(best);
+    return raw(best);
   }
 
   /** Returns the head that answers the classes' shares, or the mean. */
@@ -242,17 +280,17 @@ public final class HeadSolver {
 
   private Coefficients step(Coefficients offered, HeadSums sums) {
     Optional<Coefficients> shorter =
-        descent.acceptOrShorten(scratch.apply(space.standardized(offered)), sums, ridge());
+        descent.acceptOrShorten(scratch.apply(standardized(offered)), sums, ridge());
     if (shorter.isPresent()) {
-      return space.raw(shorter.get());
+      return raw(shorter.get());
     }
     beatsEarlier = sums.validationLoss <= earlierLoss;
     Descent.Trial trial = descent.next(sums, ridge());
     if (phase == Phase.SEARCHING
         && (trial.gain() < (descent.isBlind() ? EXACT : ROUGH) || exchanges >= MAX_SEARCHING)) {
-      return space.raw(nextRidge(sums));
+      return raw(nextRidge(sums));
     } else if (phase == Phase.SEARCHING || !isRefined(trial)) {
-      return space.raw(trial.head());
+      return raw(trial.head());
     } else if (hasSolution() && !beatsEarlier) {
       phase = Phase.NO_BETTER;
       return earlier;
@@ -288,11 +326,24 @@ public final class HeadSolver {
   private Coefficients solved() {
     phase = Phase.SOLVED;
     earlierCounts = counts.clone();
-    return space.raw(descent.head());
+    return finished();
   }
 
   private Coefficients cutShort() {
     phase = Phase.CUT_SHORT;
-    return beatsEarlier ? space.raw(descent.head()) : earlier;
+    return beatsEarlier ? finished() : earlier;
+  }
+
+  private Coefficients finished() {
+    Coefficients head = raw(descent.head());
+    return continued == null ? head : continued.finished(head);
+  }
+
+  private Coefficients standardized(Coefficients head) {
+    return space.standardized(continued == null ? head : head.plus(-1, continued.start()));
+  }
+
+  private Coefficients raw(Coefficients found) {
+    return continued == null ? space.raw(found) : space.raw(found).plus(1, continued.start());
   }
 }

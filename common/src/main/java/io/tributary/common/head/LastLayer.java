@@ -57,6 +57,10 @@ public final class LastLayer {
                 new LastLayer(model, weight, layout.find(ModelTensors.bias(name)).orElse(null)));
   }
 
+  public Set<String> tensors() {
+    return bias == null ? Set.of(weight.name()) : Set.of(weight.name(), bias.name());
+  }
+
   public HeadShape shape() {
     return shape;
   }

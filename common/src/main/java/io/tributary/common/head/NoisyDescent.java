@@ -61,7 +61,7 @@ final class NoisyDescent {
    * @param logitNoise the deviation that the step's noise may add to a logit
    * @param stable the highest rate for the mean gradient
    */
-  float[] step(NoisyHeadSums sums, double logitNoise, double stable) {
+  float[] step(NoisyHeadSums sums, double logitNoise, double stable, NoisyClasses classes) {
     float[] step = new float[shape.size()];
     for (int i = 0; i < step.length; i++) {
       step[i] = (float) sums.values[i];
@@ -73,8 +73,9 @@ final class NoisyDescent {
     System.arraycopy(step, 0, previous, 0, step.length);
 
     for (int row = 0; row < records.length; row++) {
-      double wanted = logitNoise / Math.sqrt(variances[row]);
-      double rate = Math.min(wanted, stable / records[row]) / caution;
+      double wanted = classes.rate(row) * logitNoise / Math.sqrt(variances[row]);
+      double rate =
+          Math.min(wanted, Math.min(1, classes.rate(row)) * stable / records[row]) / caution;
       double momentum = Math.min(MAX_MOMENTUM, 1 - rate / wanted);
       for (int i = shape.row(row); i <= shape.bias(row); i++) {
         velocity[i] = (float) (momentum * velocity[i] - rate * step[i]);

@@ -2,7 +2,9 @@ package io.tributary.common.head;
 
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
@@ -43,6 +45,7 @@ public final class NoisyHeadSolver {
   private final boolean continues;
   private final int exchanges;
   private final NoisyDescent descent;
+  private final NoisyClasses classes;
   private final float[] centre;
   private final float[] means; // of the targets
   private final float[] names; // as a standardized head
@@ -58,6 +61,7 @@ public final class NoisyHeadSolver {
     this.continues = continues;
     this.exchanges = exchanges;
     this.descent = new NoisyDescent(shape);
+    this.classes = new NoisyClasses(shape.outputs());
     this.centre = new float[shape.width()];
     this.means = new float[shape.outputs()];
     this.names = new float[shape.size()];
@@ -73,6 +77,17 @@ public final class NoisyHeadSolver {
       fields.floats(values);
     }
     descent.store(fields);
+    classes.store(fields);
+  }
+
+  /** Returns what sites add to the logits; empty for a new head. */
+  public List<Float> offsets() {
+    return continues ? classes.offsets() : List.of();
+  }
+
+  /** Returns the classes whose noisy count may be none. A tagger's rare tags always may. */
+  public Optional<BitSet> unseen() {
+    return classes.unseen().filter(any -> !tags);
   }
 
   /** Returns what the next exchange asks. */
@@ -90,6 +105,7 @@ public final class NoisyHeadSolver {
     int calibrated = ++done - (exchanges - CALIBRATION.size());
     NoisyQuery following = gradient;
     descent.observe(sums);
+    classes.observe(sums);
     switch (query) {
       case CENSUS -> {
         readCensus(sums);
@@ -99,7 +115,9 @@ public final class NoisyHeadSolver {
       case SCALE -> standardization().multiply(head, bestMultiple(sums, calibrated > 0));
       case GRADIENT, UNBIASED_GRADIENT ->
           standardization()
-              .add(head, descent.step(sums, logitNoise() / Math.sqrt(exchanges), stableRate()));
+              .add(
+                  head,
+                  descent.step(sums, logitNoise() / Math.sqrt(exchanges), stableRate(), classes));
       case BIAS -> correctBiases(head, sums);
     }
     query = calibrated >= 0 && done < exchanges ? CALIBRATION.get(calibrated) : following;
@@ -144,6 +162,7 @@ public final class NoisyHeadSolver {
     double[] found = NoisyHeadSums.targets(shape, census.values, census.records());
     double noise =
         Math.sqrt(census.variance()) / census.records() / ClippedSums.targetFactor(shape);
+    classes.count(found, noise, census.records());
     double even = 1.0 / means.length;
     double prior =
         switch (shape.loss()) {
@@ -214,8 +233,21 @@ public final class NoisyHeadSolver {
     }
     if (!continues) {
       start(head);
+    } else if (shape.loss() != HeadShape.Loss.SQUARED) {
+      startAddedClasses(head);
     }
     return continues || Dense.dot(names, names) > 0 ? NoisyQuery.SCALE : gradient;
+  }
+
+  private void startAddedClasses(float[] head) {
+    BitSet added = ClassOffsets.added(Coefficients.of(shape, head));
+    classes.protectAllBut(added);
+    standardization()
+        .add(
+            head,
+            Coefficients.of(shape, names)
+                .mapRows((output, row) -> added.get(output) ? row : new float[row.length])
+                .toArray());
   }
 
   private void start(float[] head) {
@@ -287,9 +319,10 @@ public final class NoisyHeadSolver {
         standardization.shift(
             head,
             output,
-            -Dense.within(
-                sums.values[output] / curvature * expected / (expected + sums.variance()),
-                MAX_SHIFT));
+            -Math.min(1, classes.rate(output))
+                * Dense.within(
+                    sums.values[output] / curvature * expected / (expected + sums.variance()),
+                    MAX_SHIFT));
       }
     }
   }

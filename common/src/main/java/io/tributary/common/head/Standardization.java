@@ -69,6 +69,15 @@ public final class Standardization {
     }
   }
 
+  /** Returns a copy of a head with these offsets on its logits. */
+  public float[] shifted(float[] head, List<Float> offsets) {
+    float[] copy = head.clone();
+    for (int output = 0; output < offsets.size(); output++) {
+      shift(copy, output, offsets.get(output));
+    }
+    return copy;
+  }
+
   /** Raises an output's logits. */
   void shift(float[] head, int output, double by) {
     if (shape.hasBias()) {

@@ -401,12 +401,19 @@ public record JobSpec(
             evaluate);
     combination.requireFit();
     boolean noisy = privacy != null && privacy.protect() == PrivacyRules.Protect.RECORD;
-    if (local.head() == LocalTraining.Head.NOISY && !noisy) {
-      local = Kinds.with(local, "head", LocalTraining.Head.SOLVED);
+    if (local.head() == LocalTraining.Head.CONTINUED
+        || (local.head() == LocalTraining.Head.NOISY && !noisy)) {
+      local =
+          Kinds.with(
+              local,
+              "head",
+              model.initialWeights() == null
+                  ? LocalTraining.Head.SOLVED
+                  : LocalTraining.Head.CONTINUED);
     }
     if (local.head() != null
         && (rounds == 0
-            || (noisy && local.head() == LocalTraining.Head.SOLVED)
+            || (noisy && local.head() != LocalTraining.Head.NOISY)
             || !combination.allowsSolvedHead(data))) {
       // So a copy of a job that gets noise or bounds can never send exact sums.
       local = Kinds.with(local, "head", null);

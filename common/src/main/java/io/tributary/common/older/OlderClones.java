@@ -1,11 +1,14 @@
 package io.tributary.common.older;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.base.FineTuningDefaults;
 import io.tributary.common.base.Submission;
 import io.tributary.common.base.TunedDefaults;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.head.LastLayer;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.keys.HeadObstacles;
 import io.tributary.common.job.internal.keys.JobKeys;
@@ -49,6 +52,14 @@ public final class OlderClones {
     if (set.containsKey("sites") && !set.containsKey("round") && !set.containsKey("round.cohort")) {
       followSites(job, tree, set.containsKey("round.quorum"));
     }
+    if (set.containsKey("data.classes")
+        && set.keySet().stream().noneMatch(key -> key.startsWith("model.head"))
+        && LastLayer.of(job.modelConfig()).isPresent()
+        && tree.at("/data/classes").size() != tree.at("/model/head/classes").asInt()) {
+      tree.withObject("/model/head")
+          .put("classes", tree.at("/data/classes").size())
+          .remove("prior");
+    }
     JobSpec clone = JobKeys.job(tree, "the cloned job");
     if (Exchanges.SOLVED.equals(set.get("local.head")) && !Exchanges.areIn(clone)) {
       throw UserErrorException.usage(HeadObstacles.refusal(clone));
@@ -58,13 +69,18 @@ public final class OlderClones {
 
   /** Solving would ignore a head's stated steps, and forget what it has learned from other data. */
   private static boolean needsTrainedHead(JobSpec clone, Set<String> set) {
-    boolean statesTraining =
-        set.stream()
-            .anyMatch(key -> key.startsWith("local.") && !key.startsWith("local.class-weights"));
+
     boolean otherData = set.contains("sites") || set.contains("dataset");
     return !set.contains("local.head")
-        && ((Exchanges.areAllOf(clone) && statesTraining)
-            || (clone.model().initialWeights() != null && otherData));
+        && ((Exchanges.areAllOf(clone) && statesTraining(set))
+            || (clone.model().initialWeights() != null
+                && otherData
+                && !Exchanges.continueHead(clone)));
+  }
+
+  private static boolean statesTraining(Set<String> set) {
+    return set.stream()
+        .anyMatch(key -> key.startsWith("local.") && !key.startsWith("local.class-weights"));
   }
 
   /** The same for a job's fallbacks. Those that do not go with the changes are left out. */
@@ -88,6 +104,14 @@ public final class OlderClones {
         || set.containsKey(Submission.COHORT)
         || clone.model().base() == null) {
       open.clear();
+    }
+    if (set.containsKey("model.initial-weights")
+        && !set.containsKey("local.head")
+        && Exchanges.areIn(source.job())
+        && !clone.protectsRecords()
+        && (Exchanges.areIn(clone) || !statesTraining(set.keySet()))) {
+      fallbacks.add(0, clone);
+      clone = clone.withLocal(Kinds.with(clone.local(), "head", LocalTraining.Head.CONTINUED));
     }
     return new Submission(clone, fallbacks, open);
   }

@@ -23,7 +23,7 @@ import java.util.Optional;
  * Solves a head from the sites' noisy sums, trains any adapters by DP-SGD, and calibrates the head.
  */
 public record NoisyHeadProgram(JobSpec job) implements RoundProgram {
-  private static final int STATE_FORMAT = 1;
+  private static final int STATE_FORMAT = 2;
 
   @Override
   public List<Release> releases() {
@@ -77,10 +77,12 @@ public record NoisyHeadProgram(JobSpec job) implements RoundProgram {
   public Position after(int sequence, Checkpoint checkpoint) throws IOException {
     NoisySchedule schedule = NoisySchedule.of(job);
     Stage next = schedule.stage(sequence + 1, job.rounds());
+    NoisyHeadSolver solver = newSolver();
+    new SolverCheckpoint(job, checkpoint, stateOf(solver)).load();
     if (next.isExchange()) {
-      NoisyHeadSolver solver = newSolver();
-      new SolverCheckpoint(job, checkpoint, stateOf(solver)).load();
-      next = next.asking(solver.query(), solver.standardization().values());
+      next =
+          next.asking(solver.query(), solver.standardization().values())
+              .withOffsets(solver.offsets(), solver.standardization());
     }
     boolean endsSolve = schedule.unitsOf(sequence) > 0 && next.exchange() <= 1;
     return new Position(
@@ -90,7 +92,8 @@ public record NoisyHeadProgram(JobSpec job) implements RoundProgram {
                 new HeadState.Solve(
                     HeadSolver.Phase.SOLVED, schedule.stage(sequence, job.rounds()).exchange(), 0))
             : Optional.empty(),
-        Optional.empty());
+        Optional.empty(),
+        solver.unseen());
   }
 
   @Override
@@ -118,14 +121,14 @@ public record NoisyHeadProgram(JobSpec job) implements RoundProgram {
     return new NoisyHeadSolver(
         Exchanges.layer(job).shape(),
         job.objective() == Objective.TOKEN_CLASSIFICATION,
-        job.model().initialWeights() != null,
+        Exchanges.continueHead(job),
         NoisySchedule.of(job).exchanges());
   }
 
   private static SolverState stateOf(NoisyHeadSolver solver) {
     return fields -> {
       if (fields.count(STATE_FORMAT) != STATE_FORMAT) {
-        throw new IOException("the state of the head's solver is of a newer version of Tributary");
+        throw new IOException("the state of the head's solver is of another version of Tributary");
       }
       solver.store(fields);
     };

@@ -8,6 +8,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.MaskedSum;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -45,8 +46,20 @@ public sealed interface RoundProgram
    */
   record Ending(@Nullable String failure) {}
 
-  /** What follows a checkpoint, and what has ended with it. */
-  record Position(RoundStep next, Optional<HeadState.Solve> solve, Optional<Ending> ending) {}
+  /**
+   * What follows a checkpoint, and what has ended with it.
+   *
+   * @param untrained the head's outputs of which the sums show no record; empty if they do not tell
+   */
+  record Position(
+      RoundStep next,
+      Optional<HeadState.Solve> solve,
+      Optional<Ending> ending,
+      Optional<BitSet> untrained) {
+    Position(RoundStep next, Optional<HeadState.Solve> solve, Optional<Ending> ending) {
+      this(next, solve, ending, Optional.empty());
+    }
+  }
 
   /** The checksums of a new model and state. */
   record Written(long model, long state) {}

@@ -95,7 +95,10 @@ public record SolvingProgram(JobSpec job) implements RoundProgram {
     HeadState solver = new HeadState(job, SolverScratch.IN_MEMORY);
     new SolverCheckpoint(job, checkpoint, solver).load();
     return new Position(
-        step(sequence + 1, solver.after(sequence)), solver.endedBy(sequence), Optional.empty());
+        step(sequence + 1, solver.after(sequence)),
+        solver.endedBy(sequence),
+        Optional.empty(),
+        solver.untrained());
   }
 
   @Override

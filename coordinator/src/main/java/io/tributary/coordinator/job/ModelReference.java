@@ -5,6 +5,7 @@ import io.tributary.common.program.RoundProgram;
 import io.tributary.common.program.RoundStep;
 import io.tributary.common.wire.Manifest;
 import java.nio.file.Path;
+import java.util.BitSet;
 import java.util.Optional;
 
 /**
@@ -18,6 +19,7 @@ import java.util.Optional;
  * @param ending of a program that needs no further round
  * @param next what sites do with it
  * @param solve that has ended with it
+ * @param untrained the head's outputs of which the sums show no record, if they tell
  */
 public record ModelReference(
     int round,
@@ -27,7 +29,8 @@ public record ModelReference(
     Path offered,
     Optional<RoundProgram.Ending> ending,
     RoundStep next,
-    Optional<HeadState.Solve> solve) {
+    Optional<HeadState.Solve> solve,
+    Optional<BitSet> untrained) {
   /** Whether it is the result of a round or of a solve, and not a step on the way. */
   boolean isResult() {
     return !next.isExchange() || solve.isPresent();

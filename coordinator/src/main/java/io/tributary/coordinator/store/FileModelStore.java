@@ -371,7 +371,8 @@ public final class FileModelStore implements ModelStore {
         offered,
         position.ending(),
         position.next(),
-        position.solve());
+        position.solve(),
+        position.untrained());
   }
 
   private boolean sendsState() {

@@ -1,5 +1,7 @@
 package io.tributary.coordinator.store;
 
+import io.tributary.common.base.CachedStarts;
+import io.tributary.common.base.FirstWeights;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
@@ -13,7 +15,6 @@ import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.NewModelDirectory;
-import io.tributary.common.model.StartingWeights;
 import io.tributary.common.tensor.Layout;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -77,13 +78,7 @@ public final class ImportedModels {
     if (job.model().initialWeights() != null) {
       ModelDirectory model = find(job);
       try {
-        ModelConfig source = model.description().config();
-        if (job.model().base() != null) { // a key to state helps more than a missing tensor
-          StartingWeights.requireSameMeaning(job.modelConfig(), source);
-        }
-        StartingWeights.requireFit(job.modelConfig().layout(), source.layout());
-        StartingWeights.requireSameMeaning(job.modelConfig(), source);
-        StartingWeights.requireSameOrder(classes, model.description().classes());
+        new FirstWeights(job, model).requireFit(classes);
       } catch (IllegalArgumentException e) {
         throw new UserErrorException(
             Kind.USAGE, "model.initial-weights do not fit: " + e.getMessage(), e);
@@ -103,14 +98,7 @@ public final class ImportedModels {
       return;
     }
     requireInitialWeights(job, null); // a job that was once accepted can be replayed
-    ModelDirectory model = find(job);
-    ModelDescription description = model.description();
-    Layout source = description.config().layout();
-    model.check(description.digest(), source.parameterCount());
-    try (StartingWeights weights =
-        StartingWeights.open(layout, job.seed(), source, model.weightsFile(description.digest()))) {
-      ModelDirectory.write(unsealed, weights);
-    }
+    new FirstWeights(job, find(job)).write(unsealed);
   }
 
   /**
@@ -131,7 +119,9 @@ public final class ImportedModels {
   }
 
   private Optional<ModelDirectory> lookFor(JobSpec job) {
-    return kept(job).or(() -> keptFromJob(job.model().initialWeights()));
+    return kept(job)
+        .or(() -> keptFromJob(job.model().initialWeights()))
+        .or(() -> CachedStarts.find(job).map(this::keep));
   }
 
   /** The model of a job's {@code model.initial-weights} under {@code imported/}. Writes nothing. */
@@ -214,7 +204,9 @@ public final class ImportedModels {
 
   private Path keptAs(ModelDescription description) {
     return directory.resolve(
-        description.run() + "-" + description.digest().substring(0, NAMED_DIGITS));
+        description.run().replaceAll("[/\\\\:]", "-")
+            + "-"
+            + description.digest().substring(0, NAMED_DIGITS));
   }
 
   /**

@@ -4,6 +4,8 @@ import io.tributary.common.config.Checks;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.history.HistoryFile;
+import io.tributary.common.history.ModelHistory;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.ModelDescription;
@@ -16,11 +18,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The initial weights of external networks that operators upload. Pieces gather in {@code
- * imported/DIGEST.part}, and become one of the {@link ImportedModels} once they have the size and
- * the digest that a job states.
+ * The initial weights that operators upload. Pieces gather in {@code imported/DIGEST.part}, and
+ * become one of the {@link ImportedModels} once they have the size and the digest that a job
+ * states.
  */
 public final class UploadedWeights {
   private static final long MAX_BYTES = (long) Integer.MAX_VALUE * Float.BYTES;
@@ -64,9 +69,17 @@ public final class UploadedWeights {
       throw UserErrorException.usage(
           "initial weights are uploaded for a job with model.external and model.initial-weights: state both");
     }
-    int values = network.layout().parameterCount();
+    return settle(ModelDescription.of(job.name(), 0, digest, network), Optional.empty());
+  }
+
+  /** The same for a trained model that a job is to continue. */
+  public synchronized HomeBases.Upload settle(
+      ModelDescription description, Optional<ModelHistory> history) {
+    String digest = description.digest();
+    Path directory = directory(description.external(), digest);
+    int values = description.config().layout().parameterCount();
     long bytes = (long) values * Float.BYTES;
-    if (new ModelDirectory(directory(job)).describes(digest)) {
+    if (new ModelDirectory(directory).describes(digest)) {
       return new HomeBases.Upload(bytes, true);
     }
     try {
@@ -76,14 +89,17 @@ public final class UploadedWeights {
       }
       DurableFiles.syncDirectory(imported.toAbsolutePath().getParent());
       NewTarget.directory(
-          directory(job),
+          directory,
           unfinished -> {
             ModelDirectory model = new ModelDirectory(unfinished);
             Path unsealed = Files.move(part(digest), model.unsealedFile("new"));
             if (!model.seal(unsealed, values).equals(digest)) {
               throw new IOException("their SHA-256 is not " + digest);
             }
-            model.describe(ModelDescription.of(job.name(), 0, digest, network));
+            if (history.isPresent()) {
+              new HistoryFile(digest, history.get()).writeInto(unfinished);
+            }
+            model.describe(description);
           });
       return new HomeBases.Upload(bytes, true);
     } catch (IOException e) {
@@ -96,11 +112,12 @@ public final class UploadedWeights {
    * zeros.
    */
   Path directory(JobSpec job) {
-    ExternalConfig network = job.model().external();
+    return directory(job.model().external(), Objects.toString(job.model().initialWeights(), ""));
+  }
+
+  private Path directory(@Nullable ExternalConfig network, String digest) {
     List<Object> identity =
-        network == null
-            ? List.of()
-            : List.of(network.program(), network.tensors(), job.model().initialWeights());
+        network == null ? List.of(digest) : List.of(network.program(), network.tensors(), digest);
     return imported.resolve(
         "uploaded-"
             + Sha256.hex(ConfigReader.toCanonicalJson(identity)).substring(0, NAMED_DIGITS));

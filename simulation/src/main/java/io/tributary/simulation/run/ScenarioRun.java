@@ -3,6 +3,7 @@ package io.tributary.simulation.run;
 import io.tributary.client.train.internal.data.Datasets;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.analysis.methods.AnalysisState;
+import io.tributary.common.base.CachedStarts;
 import io.tributary.common.base.FittedRounds;
 import io.tributary.common.base.JobMethod;
 import io.tributary.common.base.StatedJob;
@@ -79,7 +80,7 @@ public final class ScenarioRun {
         !stated.asksStatistics(),
         "statistics are asked of real sites: `tributary client explain` shows one site's answer");
     Require.that(
-        (stated.model().initialWeights() == null) == (scenario.initialWeights == null),
+        (stated.model().initialWeights() == null) == startOf(stated).isEmpty(),
         "a job with model.initial-weights needs --initial-weights DIR, and no other job takes it");
     requireOptionsFit(stated.modelConfig());
     SimulatedRecords rows = data.read(stated);
@@ -108,6 +109,11 @@ public final class ScenarioRun {
   public SimulationOptions onRunningText(Path out, @Nullable Integer workers) throws IOException {
     Workers.requireRoom(job, workers == null ? 1 : workers);
     return resolve(out, workers, null);
+  }
+
+  private Optional<Path> startOf(JobSpec resolved) {
+    return Optional.ofNullable(scenario.initialWeights)
+        .or(() -> CachedStarts.find(resolved).map(ModelDirectory::path));
   }
 
   private void warn(String warning) {
@@ -154,9 +160,8 @@ public final class ScenarioRun {
     return StatedJobs.submission(
         stated,
         () -> sites,
-        any ->
-            Optional.ofNullable(scenario.initialWeights)
-                .map(weights -> new ModelDirectory(weights).description().config()),
+        resolved ->
+            startOf(resolved).map(weights -> new ModelDirectory(weights).description().config()),
         begun);
   }
 
@@ -209,7 +214,7 @@ public final class ScenarioRun {
         out,
         Liars.NONE,
         scenario.masks,
-        scenario.initialWeights,
+        startOf(fitted).orElse(null),
         null,
         false,
         scenario.precision,

@@ -128,7 +128,7 @@ public final class BaselineRuns {
     ScoredRecords all = ScoredRecords.join(bySite);
     ComparedModel federated =
         ComparedModel.federated(examples.stream().mapToLong(count -> count).sum(), all);
-    float[] first = Baseline.firstWeights(job.modelConfig(), job.seed(), options.initialWeights());
+    float[] first = Baseline.firstWeights(job, options.initialWeights());
 
     Baseline together = Baseline.pooled(job, sites, examples);
     Test test = testSet == null ? null : scoreTest(model, testSet);

@@ -73,7 +73,10 @@ public final class JobChanges {
     }
     try {
       StatedJob edited = stated.edited(unset, set, "--set", "the cloned job");
-      return resolve.apply(StatedJobs.withCheckpoint(edited, job -> imported(job, stated)));
+      return resolve.apply(
+          set.containsKey("model.from") || stated.continuedWeights() != null
+              ? StatedJobs.withCheckpoint(edited, Path.of(""))
+              : StatedJobs.withCheckpoint(edited, job -> imported(job, stated)));
     } catch (UserErrorException asFile) {
       if (stated.pretrained() != null
           && set.keySet().stream().anyMatch(OF_CHECKPOINT.asMatchPredicate())) {

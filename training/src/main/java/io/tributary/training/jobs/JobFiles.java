@@ -25,7 +25,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -85,11 +84,11 @@ public final class JobFiles {
    * directory.
    */
   public static JobSpec fromUntrustedYaml(String yaml, String source, IntSupplier sites) {
-    return resolve(yaml.getBytes(StandardCharsets.UTF_8), source, sites, JobFiles::fromHub);
+    return resolve(StatedJobs.fromUntrustedYaml(yaml, source), sites);
   }
 
   private static JobSpec read(byte[] yaml, Path directory, String source, IntSupplier sites) {
-    return resolve(yaml, source, sites, job -> imported(job, directory));
+    return resolve(StatedJobs.withCheckpoint(StatedJob.parse(yaml, source), directory), sites);
   }
 
   static BaseImport imported(UnresolvedJob job, Path directory) {
@@ -98,9 +97,7 @@ public final class JobFiles {
         .orElseGet(() -> fromHub(job));
   }
 
-  private static JobSpec resolve(
-      byte[] yaml, String source, IntSupplier sites, Function<UnresolvedJob, BaseImport> bases) {
-    StatedJob stated = StatedJobs.withCheckpoint(StatedJob.parse(yaml, source), bases);
+  private static JobSpec resolve(StatedJob stated, IntSupplier sites) {
     JobSpec resolved = stated.resolve(sites).job();
     KnownFallbacks.keep(resolved, today -> EarlierDefaults.withFallbacks(stated, today));
     return resolved;

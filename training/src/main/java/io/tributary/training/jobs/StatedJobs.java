@@ -1,5 +1,6 @@
 package io.tributary.training.jobs;
 
+import io.tributary.common.base.FineTuningDefaults;
 import io.tributary.common.base.Pretrained;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
@@ -26,7 +27,27 @@ public final class StatedJobs {
   public static StatedJob read(Path file) {
     return withCheckpoint(
         StatedJob.parse(ConfigReader.bytesOf(file), file.toString()),
-        job -> JobFiles.imported(job, file.toAbsolutePath().resolveSibling("")));
+        file.toAbsolutePath().resolveSibling(""));
+  }
+
+  /**
+   * Reads a file's job again as releases up to f0be87fc did, which merged a trained model into a
+   * new base.
+   */
+  public static StatedJob withMergedBase(StatedJob read) {
+    return withCheckpoint(
+        new StatedJob(read.keys(), read.source(), null, null, read.impliedHead(), read.defaults())
+            .taking(each -> each != FineTuningDefaults.NewDefault.CONTINUED_HEAD),
+        Path.of(read.source()).toAbsolutePath().resolveSibling(""));
+  }
+
+  static StatedJob withCheckpoint(StatedJob stated, Path directory) {
+    return stated
+        .unresolved()
+        .filter(any -> stated.pretrained() == null)
+        .flatMap(job -> JobFiles.local(job, directory))
+        .flatMap(found -> new ContinuedModels(stated).ofOurs(found))
+        .orElseGet(() -> withCheckpoint(stated, job -> JobFiles.imported(job, directory)));
   }
 
   /**
@@ -42,7 +63,12 @@ public final class StatedJobs {
     if (job == null || stated.pretrained() != null) {
       return stated;
     }
-    Pretrained read = HeadPooling.of(bases.apply(job));
+    BaseImport imported = bases.apply(job);
+    Optional<StatedJob> continued = new ContinuedModels(stated).ofCheckpoint(imported);
+    if (continued.isPresent()) {
+      return continued.get();
+    }
+    Pretrained read = HeadPooling.of(imported);
     TransformerConfig model = ChatFormats.resolved(read.model(), job);
     return stated.on(
         new Pretrained(
@@ -69,6 +95,10 @@ public final class StatedJobs {
             .flatMap(Submission::stated)
             .map(before -> written.taking(before::takes))
             .orElse(written);
+    if (stated.continuedWeights() != null
+        && begun.filter(before -> before.job().model().initialWeights() == null).isPresent()) {
+      stated = withMergedBase(stated);
+    }
     JobSpec job = stated.resolve(sites).job();
     if (stated.pretrained() != null && stated.startsFromWeights() && stated.start() == null) {
       stated = weights.apply(job).map(stated::startingFrom).orElse(stated);

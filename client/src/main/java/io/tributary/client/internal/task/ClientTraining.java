@@ -257,7 +257,10 @@ public final class ClientTraining {
     boolean census = order.stage().isCensus();
     HeadShape shape = Exchanges.layer(job).shape();
     long[] words =
-        trainer.headSums(new EvaluationTask(job, order.id().round(), weights), census, control);
+        trainer.headSums(
+            new EvaluationTask(job, order.id().round(), order.stage().shifted(job, weights)),
+            census,
+            control);
     if (job.masksUpdates() && !storage.isSimulated()) {
       storage.requireSameRecords(order, words[HeadSums.wordCount(shape, census)]);
     }

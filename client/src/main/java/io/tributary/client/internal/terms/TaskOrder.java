@@ -6,6 +6,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.NoisySchedule;
 import io.tributary.common.exchange.Stage;
+import io.tributary.common.head.HeadShape;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.program.RoundStep;
@@ -52,6 +53,12 @@ public record TaskOrder(
     JobSpec job = terms.job();
     if (!Exchanges.areIn(job) || id.kind() != TaskId.Kind.TRAIN) {
       return this;
+    }
+    HeadShape shape = Exchanges.layer(job).shape();
+    if (!offered.offsets().isEmpty()
+        && (offered.offsets().size() != shape.outputs()
+            || offered.standardization().size() != shape.width() + 1)) {
+      throw new TaskRefusedException("the task's logit offsets do not fit the job's head");
     }
     if (Exchanges.areNoisy(job)) {
       requireScheduled(offered);

@@ -4,6 +4,7 @@ import io.tributary.common.access.Role;
 import io.tributary.common.access.Visitor;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.base.Submission;
+import io.tributary.common.config.Checks;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
@@ -15,6 +16,7 @@ import io.tributary.common.job.internal.JobStudy;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.model.BaseModel;
+import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.older.StatedTimes;
 import io.tributary.common.page.PageServer.Answer;
@@ -81,6 +83,7 @@ import java.util.function.Function;
  * POST /v1/bases/DIGEST/bytes/N   a piece of it, from byte N on
  * POST /v1/histories         the {@link HistoryFile} of a base model
  * POST /v1/weights           a job as text → how much of its model.initial-weights is here
+ * POST /v1/models            the same for a model's description and history
  * POST /v1/weights/DIGEST/bytes/N   a piece of them, in Base64
  * POST /v1/check             a job as text → each connected site's {@link SiteCheck}, by name
  * GET  /v1/sites               list of {@link SiteView}: who is connected or ejected
@@ -157,6 +160,7 @@ final class AdminApi {
         Route.action("/v1/histories", call -> keepHistory(call.body()), operator),
         Route.upload("/v1/bases/NAME/bytes/N", this::append, operator),
         Route.action("/v1/weights", call -> settleWeights(submission(call.body()).job()), operator),
+        Route.action("/v1/models", call -> settleModel(call.body()), operator),
         Route.upload("/v1/weights/NAME/bytes/N", this::appendWeights, operator),
         Route.action("/v1/check", call -> check(submission(call.body())), operator),
         Route.query(
@@ -323,6 +327,25 @@ final class AdminApi {
   private Answer settleWeights(JobSpec job) {
     JobEraser.startingPoints(job).forEach(awaited::add);
     return Answer.of(200, uploads.settle(job));
+  }
+
+  record SentModel(ModelDescription model, String history) {
+    SentModel {
+      Checks.required("model", model);
+      Checks.required("history", history);
+    }
+  }
+
+  private Answer settleModel(InputStream body) throws IOException {
+    SentModel sent = ConfigReader.readJson(body.readAllBytes(), SentModel.class, "the request");
+    awaited.add(sent.model().digest());
+    return Answer.of(
+        200,
+        uploads.settle(
+            sent.model(),
+            Optional.of(
+                HistoryFile.parse(sent.history().getBytes(StandardCharsets.UTF_8), "the request")
+                    .history())));
   }
 
   private Answer appendWeights(Route.Call call) throws IOException {

@@ -1,6 +1,7 @@
 package io.tributary.coordinator.internal.admin;
 
 import io.tributary.common.access.Visitor;
+import io.tributary.common.base.CachedStarts;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.history.Histories;
 import io.tributary.common.history.HistoryFile;
@@ -100,7 +101,11 @@ final class StudyModels {
     return own.stream().noneMatch(startsFromIt.or(publishedIt))
         && (others.stream().anyMatch(startsFromIt.negate().and(publishedIt))
             || isTrainedForOthers(
-                ImportedModels.of(home).kept(job).map(Histories::of), startsFromIt));
+                ImportedModels.of(home)
+                    .kept(job)
+                    .or(() -> CachedStarts.find(job))
+                    .map(Histories::of),
+                startsFromIt));
   }
 
   /** By a job outside the person's studies, or elsewhere and then brought here for such a job. */

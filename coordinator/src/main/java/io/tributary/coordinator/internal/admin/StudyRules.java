@@ -58,6 +58,7 @@ final class StudyRules {
         "POST /v1/drafts",
         "POST /v1/drafts/resolve",
         "POST /v1/bases",
+        "POST /v1/models",
         "POST /v1/bases/NAME/bytes/N",
         "POST /v1/weights/NAME/bytes/N",
         "POST /v1/links");

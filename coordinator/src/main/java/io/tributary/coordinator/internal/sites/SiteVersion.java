@@ -66,7 +66,7 @@ public record SiteVersion(List<String> capabilities) {
           new Need(Caller.SOLVED_HEADS, "local.head: solved", Exchanges::areIn),
           new Need(
               Caller.SOLVED_HEADS_2,
-              "a solved head of this size, or with this encoding or server optimizer",
+              "a continued head, a solved head of this size, or with this encoding or server optimizer",
               Exchanges::needSecondVersion),
           new Need(Caller.CORRECTIONS, JobSpec::correctsExternally),
           new Need(Caller.TEXT_TASKS, JobSpec::readsAnnotations),

@@ -49,7 +49,8 @@ public final class StoredHeads {
           "problem_type",
           "such a head with several outputs is not supported: state data.classes for a new one");
     }
-    return TaskHead.chosen(kind, wanted, trained(), Families.isEncoder(family));
+    return TaskHead.chosen(
+        kind, wanted, trained(), Families.isEncoder(family), /* matchesByName= */ true);
   }
 
   /** Whether it has that very head. */

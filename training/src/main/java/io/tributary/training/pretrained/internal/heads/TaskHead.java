@@ -2,6 +2,7 @@ package io.tributary.training.pretrained.internal.heads;
 
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.head.ClassMatch;
 import io.tributary.common.model.HeadRules;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import io.tributary.training.pretrained.internal.formats.Modality;
@@ -35,7 +36,11 @@ public record TaskHead(HeadRules.Kind kind, List<String> classes) {
    * @param wanted the job's classes, or null
    */
   public static TaskHead chosen(
-      HeadRules.Kind kind, List<String> wanted, Optional<TaskHead> trained, boolean encoder) {
+      HeadRules.Kind kind,
+      List<String> wanted,
+      Optional<TaskHead> trained,
+      boolean encoder,
+      boolean matchesByName) {
     TaskHead chosen = choose(kind, wanted, trained, encoder);
     trained
         .filter(
@@ -43,6 +48,7 @@ public record TaskHead(HeadRules.Kind kind, List<String> classes) {
                 !own.equals(chosen)
                     && !chosen.kind.languageModel()
                     && !own.isOfPretraining()
+                    && !(matchesByName && chosen.continues(own))
                     && REPLACED.add(List.of(own, chosen)))
         .ifPresent(
             own ->
@@ -51,6 +57,13 @@ public record TaskHead(HeadRules.Kind kind, List<String> classes) {
                     own.shown(),
                     chosen.shown()));
     return chosen;
+  }
+
+  /** Whether it can take over some rows of a trained head. */
+  public boolean continues(TaskHead trained) {
+    return kind == trained.kind
+        && !trained.isOfPretraining()
+        && ClassMatch.overlap(classes, trained.classes);
   }
 
   /** Nobody expects to keep the head of ImageNet. */
@@ -163,7 +176,7 @@ public record TaskHead(HeadRules.Kind kind, List<String> classes) {
       HuggingFaceConfig config, HeadRules.Kind kind, List<String> wanted) {
 
     boolean images = Modality.of(config) == Modality.IMAGES;
-    TaskHead head = chosen(kind, wanted, stated(config), images);
+    TaskHead head = chosen(kind, wanted, stated(config), images, /* matchesByName= */ false);
     if (images) {
       requireForImages(head.kind());
     }
