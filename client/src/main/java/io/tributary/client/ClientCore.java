@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.tributary.client.internal.analysis.AnalysisHistory;
 import io.tributary.client.internal.connection.ReconnectBackoff;
 import io.tributary.client.internal.consent.JobMeter;
+import io.tributary.client.internal.consent.JobRemarks;
 import io.tributary.client.internal.consent.SiteConsent;
 import io.tributary.client.internal.datasets.SiteCatalogue;
 import io.tributary.client.internal.home.SiteHome;
@@ -146,7 +147,9 @@ public final class ClientCore {
             ports.clock());
     this.consent = new SiteConsent(datasets, admission, home, audit, ports.clock());
     this.setup = setup;
-    this.catalogue = new SiteCatalogue(datasets, this::execute, ports.clock());
+    this.catalogue =
+        new SiteCatalogue(
+            datasets, home == null ? List::of : new JobRemarks(home), this::execute, ports.clock());
     this.ports = ports;
     this.storage = storage;
     this.restores = new SiteRestore(setup, storage, ports.verifier(), audit);

@@ -53,6 +53,8 @@ import java.util.Objects;
  * @param listNames whether the coordinator may list the names of data sets and columns; default
  *     false
  * @param sharedNoise whether jobs may rely on the noise of the trusted sites; default false
+ * @param sendLabels whether the names of the labels that a job lacks leave without a steward;
+ *     default false
  */
 public record SitePolicy(
     Long maxModelBytes,
@@ -80,8 +82,8 @@ public record SitePolicy(
     Long maxBaseBytes,
     Boolean refuseSimilarRows,
     Boolean listNames,
-    Boolean sharedNoise) {
-
+    Boolean sharedNoise,
+    Boolean sendLabels) {
   /** Who lets a job in that is within all bounds. */
   public enum Approval {
     /** Nobody has to. */
@@ -156,6 +158,7 @@ public record SitePolicy(
         maxBaseBytes,
         refuseSimilarRows,
         listNames,
+        null,
         null);
   }
 
@@ -375,6 +378,7 @@ public record SitePolicy(
     private Boolean refuseSimilarRows;
     private Boolean listNames;
     private Boolean sharedNoise;
+    private Boolean sendLabels;
 
     private Builder() {}
 
@@ -508,6 +512,11 @@ public record SitePolicy(
       return this;
     }
 
+    public Builder sendLabels(Boolean sendLabels) {
+      this.sendLabels = sendLabels;
+      return this;
+    }
+
     /** Makes the record, with the checks of its constructor. */
     public SitePolicy build() {
       return new SitePolicy(
@@ -536,7 +545,8 @@ public record SitePolicy(
           maxBaseBytes,
           refuseSimilarRows,
           listNames,
-          sharedNoise);
+          sharedNoise,
+          sendLabels);
     }
   }
 }

@@ -404,6 +404,7 @@ final class NamedDatasetsTest extends AskedSite {
         RowSample.read(
             DataSource.of(table("t.csv", rows, seed).toString()),
             job("job", "dataset: " + dataset)),
+        null,
         null);
   }
 }

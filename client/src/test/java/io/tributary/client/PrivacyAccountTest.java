@@ -16,6 +16,7 @@ import io.tributary.client.internal.privacy.NoisePlan;
 import io.tributary.client.internal.storage.HomeStorage;
 import io.tributary.client.internal.storage.MemoryStorage;
 import io.tributary.client.internal.task.ClientTraining;
+import io.tributary.client.internal.task.SiteClasses;
 import io.tributary.client.internal.task.TaskAdmission;
 import io.tributary.client.internal.terms.ReadyUpdate;
 import io.tributary.client.internal.terms.SiteDatasets;
@@ -130,7 +131,8 @@ class PrivacyAccountTest {
             storage,
             crash,
             SiteDatasets.single(SitePolicy.DEFAULT),
-            AnalysisHistory.NONE);
+            AnalysisHistory.NONE,
+            new SiteClasses(any -> Optional.empty()));
     return task.kind() == TaskId.Kind.TRAIN
         ? training.train(order, download, control)
         : training.evaluate(order, download, control);

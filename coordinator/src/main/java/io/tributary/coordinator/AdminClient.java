@@ -249,6 +249,20 @@ public final class AdminClient implements JobReader {
         .map(json -> json.path("stated").textValue());
   }
 
+  @Override
+  public List<String> sentLabels(String name) {
+    try {
+      return unlessOlder(() -> get(path(name) + "/drafts"))
+          .map(json -> List.of(as(json.path("labels"), String[].class)))
+          .orElse(List.of());
+    } catch (UserErrorException e) {
+      if (e.getMessage().endsWith(FORBIDDEN)) {
+        return List.of(); // others than operators may still print a clone
+      }
+      throw e;
+    }
+  }
+
   /**
    * Returns the job or fallback that the sites' releases allow now; empty from an older
    * coordinator.
@@ -506,7 +520,7 @@ public final class AdminClient implements JobReader {
     } else if (code == 404 && path.matches("/v1/jobs/[^/]+/(fetch|delete)")) {
       return failed(
           "the coordinator must upgrade Tributary: it can neither send nor delete a job's files");
-    } else if (code == 404 && path.matches("/v1/(choice|jobs/[^/]+/(fallbacks|stated))")) {
+    } else if (code == 404 && path.matches("/v1/(choice|jobs/[^/]+/(fallbacks|stated|drafts))")) {
       return failed(NO_FALLBACKS);
     } else if (code == 404 && path.matches("/v1/(histories|jobs/[^/]+/history)")) {
       return failed(NO_HISTORIES);

@@ -46,6 +46,11 @@ public interface JobReader {
     return Map.of();
   }
 
+  /** The labels that sites have sent because a job lacks them. */
+  default List<String> sentLabels(String name) {
+    return List.of();
+  }
+
   /** The result of a completed analysis. */
   default JobResult result(String name) {
     return JobResults.of(job(name).job());

@@ -853,7 +853,7 @@ class LostSitesTest {
     sites.subList(0, 2).forEach(this::approve);
     timer.advance(590_000);
     assertThat(view("open").reason()).startsWith("waits for c: its steward");
-    assertThat(sites).allMatch(site -> site.offers.isEmpty());
+    assertThat(sites).extracting(Site::trainings).containsOnly(0L);
     return sites;
   }
 

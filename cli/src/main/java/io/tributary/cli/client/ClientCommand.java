@@ -59,6 +59,7 @@ final class ClientCommand extends Noun {
         Explain.class,
         Approve.class,
         Refuse.class,
+        SendLabelsCommand.class,
         Data.class,
         CompareCommand.class,
         PrivacyCommand.Budget.class,
@@ -184,6 +185,9 @@ final class ClientCommand extends Noun {
               : null;
       String known = offered == null ? null : requireNonNull(approvals).find(offered).digest();
       JobSpec spec = stated != null ? stated : requireNonNull(approvals).job(known).orElseThrow();
+      if (known != null) {
+        SendLabelsCommand.show(site, known, config, output.json() ? err() : out());
+      }
       UpdateExplanation explanation = explained(site, spec);
       String digest = offered == null ? explanation.jobDigest() : known;
       if (approvals != null) {
@@ -286,7 +290,8 @@ final class ClientCommand extends Noun {
 
   @Command(
       name = "refuse",
-      description = "Keep this site out of a job. If the job was approved, its work here stops.",
+      description =
+          "Keep this site out of a job. If the job was approved, its work here stops. After the job's end, the coordinator records the withdrawal.",
       footer = {
         "",
         "Example:",

@@ -7,6 +7,7 @@ import io.tributary.cli.options.CoordinatorQuestion;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.analysis.report.AnalysisReport;
 import io.tributary.common.base.JobMethod;
+import io.tributary.common.base.MoreClasses;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.ConfigReader;
@@ -17,6 +18,7 @@ import io.tributary.common.exchange.PrivateOutlook;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.history.ModelHistory;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.JobClasses;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.page.ReportOrigin;
 import io.tributary.common.store.Json;
@@ -51,6 +53,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
@@ -428,7 +431,7 @@ final class JobCommand extends Noun {
   @Command(
       name = "resume",
       description =
-          "Resume a job that is paused, or has failed for lack of sites. Sites that declined are asked again.",
+          "Resume a job that is paused, or has failed for lack of sites. Sites that declined are asked again. A job that has its quorum stops waiting for further sites.",
       footer = {"", "Example:", "  tributary job resume first-job --config coordinator.yaml"})
   static final class Resume extends OneJob {
     @Mixin private WaitOptions waiting;
@@ -475,7 +478,8 @@ final class JobCommand extends Noun {
       description = {
         "Submit a copy of a job, with changes; or print that copy.",
         "The changes act like edits of the job's file, so its defaults follow them.",
-        "With --from-head the copy starts from the job's newest model."
+        "With --from-head it continues the job's model: classes are matched by name, and those without new records are kept.",
+        "Labels that sites have sent are added to the classes, unless you set those."
       },
       footer = {
         "",
@@ -527,7 +531,7 @@ final class JobCommand extends Noun {
           JobChanges.clone(
               stored,
               unset,
-              changes(jobs),
+              changes(jobs, stored),
               edited -> {
                 StatedJob stated =
                     fromHead
@@ -557,7 +561,7 @@ final class JobCommand extends Noun {
               stored.stated());
     }
 
-    private Map<String, String> changes(JobReader jobs) {
+    private Map<String, String> changes(JobReader jobs, Submission stored) {
       Map<String, String> changes = new LinkedHashMap<>();
       changes.put("name", name);
       if (fromHead) {
@@ -572,6 +576,21 @@ final class JobCommand extends Noun {
               "job " + source + " has no model yet: wait for its first, or leave out --from-head");
         }
         changes.put("model.initial-weights", "'" + head + "'");
+      }
+      List<String> labels = jobs.sentLabels(source);
+      if (!labels.isEmpty()
+          && Stream.concat(set.keySet().stream(), unset.stream())
+              .noneMatch(key -> key.matches("data(\\.label)?(\\.classes|\\.entities)?"))) {
+        changes.putAll(
+            MoreClasses.change(
+                stored.stated().orElseGet(() -> StatedJob.copyOf(stored.job())),
+                stored.job(),
+                labels));
+        err()
+            .println(
+                "The clone's classes include the labels that sites have sent: "
+                    + JobClasses.listed(labels)
+                    + ".");
       }
       changes.putAll(set);
       return changes;

@@ -113,7 +113,7 @@ final class JobWatch {
                       "These sites took no part: " + String.join(", ", sites.keySet()) + "."));
     }
     for (String note : details.notes()) {
-      if (DataCoverage.isPlan(note) || note.startsWith(BestRound.KEPT)) {
+      if (!DataCoverage.isWarning(note)) {
         ending.result(note);
       } else {
         ending.warning(note);

@@ -83,6 +83,7 @@ final class ModelCommand extends Noun {
             view.printSummary(out);
             out.println();
             history.lines().forEach(out::println);
+            history.warnings().forEach(warning -> out.println("warning: " + warning));
           });
     }
   }

@@ -126,6 +126,7 @@ final class ModelExportCommand extends Verb {
                   ? "note: the adapter was trained on a 4-bit base: for the same answers, load the base with BitsAndBytesConfig(load_in_4bit=True, bnb_4bit_quant_type=\"nf4\", bnb_4bit_use_double_quant=True)"
                   : "warning: the adapter was trained on a 4-bit base but is merged into the base as it is stored, so the answers differ somewhat: --format peft keeps them");
     }
+    Histories.of(named).warnings().forEach(warning -> err().println("warning: " + warning));
     if (nameSites
         && Histories.of(named).jobs().stream()
             .anyMatch(job -> job.sites() == null || job.sites().rounds() == null)) {

@@ -32,25 +32,23 @@ final class ClassOffsets {
     return added;
   }
 
-  /** Counts each known class as if it had enough records, or as many as the median class. */
-  static float[] of(float[] counts, BitSet added, double enough) {
+  /**
+   * Counts each known class as if it had enough records, or as many as the median class above the
+   * noise.
+   */
+  static float[] of(float[] counts, BitSet added, double noise, double enough) {
     double[] present =
         IntStream.range(0, counts.length)
             .mapToDouble(i -> counts[i])
-            .filter(count -> count > 0)
+            .filter(count -> count > noise)
             .sorted()
             .toArray();
+    double full = present.length == 0 ? noise : Math.min(enough, present[(present.length - 1) / 2]);
     float[] offsets = new float[counts.length];
     for (int i = 0; i < counts.length; i++) {
       if (!added.get(i)) {
         offsets[i] =
-            counts[i] <= 0
-                ? ABSENT
-                : (float)
-                    Math.min(
-                        0,
-                        StrictMath.log(
-                            counts[i] / Math.min(enough, present[(present.length - 1) / 2])));
+            counts[i] <= 0 ? ABSENT : (float) Math.min(0, StrictMath.log(counts[i] / full));
       }
     }
     return offsets;

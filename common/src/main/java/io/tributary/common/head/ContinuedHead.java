@@ -34,7 +34,7 @@ final class ContinuedHead {
 
   void begin(Coefficients head, HeadSums census, float[] counts) {
     start = head;
-    offsets = ClassOffsets.of(counts, ClassOffsets.added(head), ClassOffsets.ENOUGH_RECORDS);
+    offsets = ClassOffsets.of(counts, ClassOffsets.added(head), 0, ClassOffsets.ENOUGH_RECORDS);
     for (int i = 0; i < centre.length; i++) {
       centre[i] = (float) (census.rows[census.rows.length - 1][i] / census.records);
     }

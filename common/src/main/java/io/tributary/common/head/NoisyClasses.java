@@ -60,21 +60,14 @@ final class NoisyClasses {
   void protectAllBut(BitSet added) {
     float[] least = new float[counts.length];
     for (int i = 0; i < counts.length; i++) {
-      least[i] =
-          (float)
-              Math.max(
-                  noise / Double.parseDouble(System.getProperty("a", "10")),
-                  counts[i] - noise * Double.parseDouble(System.getProperty("b", "1")));
+      least[i] = (float) Math.max(noise / 10, counts[i] - noise);
     }
     float[] found =
         ClassOffsets.of(
-            least, added, Math.max(ClassOffsets.ENOUGH_RECORDS, 2 * DEVIATIONS * noise));
+            least, added, noise, Math.max(ClassOffsets.ENOUGH_RECORDS, 2 * DEVIATIONS * noise));
     for (int i = 0; i < counts.length; i++) {
-      offsets[i] = found[i] * Float.parseFloat(System.getProperty("c", "1"));
-      rates[i] =
-          added.get(i)
-              ? Float.parseFloat(System.getProperty("e", "2"))
-              : (float) StrictMath.exp(found[i] * Float.parseFloat(System.getProperty("d", "1")));
+      offsets[i] = found[i];
+      rates[i] = added.get(i) ? 2 : (float) StrictMath.exp(found[i]);
     }
   }
 

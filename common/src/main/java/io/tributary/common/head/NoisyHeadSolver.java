@@ -80,9 +80,12 @@ public final class NoisyHeadSolver {
     classes.store(fields);
   }
 
-  /** Returns what sites add to the logits; empty for a new head. */
+  /**
+   * Returns what sites add to the logits; empty for a new head, and for a tagger, whose counts the
+   * noise hides.
+   */
   public List<Float> offsets() {
-    return continues ? classes.offsets() : List.of();
+    return continues && !tags ? classes.offsets() : List.of();
   }
 
   /** Returns the classes whose noisy count may be none. A tagger's rare tags always may. */

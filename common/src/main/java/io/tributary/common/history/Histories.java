@@ -1,5 +1,6 @@
 package io.tributary.common.history;
 
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.BaseModel;
@@ -53,7 +54,10 @@ public final class Histories {
         .map(
             last ->
                 history.withEachJob(
-                    job -> job.equals(last) ? job.at(model.round(), null, null) : job))
+                    job ->
+                        job.equals(last)
+                            ? Kinds.with(job.at(model.round(), null, null), "classes", null)
+                            : job))
         .orElseGet(() -> file.weights() == null ? history : history.changedOutside());
   }
 
@@ -79,6 +83,8 @@ public final class Histories {
                 TrainingJob.Noise.UNKNOWN,
                 null,
                 false,
+                null,
+                null,
                 null));
   }
 

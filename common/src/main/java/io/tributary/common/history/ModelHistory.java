@@ -1,6 +1,7 @@
 package io.tributary.common.history;
 
 import io.tributary.common.config.Checks;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
@@ -52,8 +53,36 @@ public record ModelHistory(Origin origin, List<TrainingJob> jobs) {
   public ModelHistory then(TrainingJob job) {
     return new ModelHistory(
         origin,
-        Stream.concat(jobs.stream().filter(earlier -> !earlier.didNothing()), Stream.of(job))
+        Stream.concat(
+                jobs.stream()
+                    .filter(earlier -> !earlier.didNothing())
+                    .map(ModelHistory::withoutClasses),
+                Stream.of(job))
             .toList());
+  }
+
+  /** Only the last job's lists describe the model, and they may be long. */
+  private static TrainingJob withoutClasses(TrainingJob job) {
+    return Kinds.with(job, "classes", null);
+  }
+
+  /**
+   * Names the withdrawals of its sites, and the classes that the model has not learned or was not
+   * scored on.
+   */
+  public List<String> warnings() {
+    return Stream.concat(
+            withdrawalWarnings().stream(),
+            lastJob().map(TrainingJob::classes).stream()
+                .flatMap(classes -> classes.sentences().stream()))
+        .toList();
+  }
+
+  public List<String> withdrawalWarnings() {
+    return jobs.stream()
+        .flatMap(TrainingJob::withdrawalWarnings)
+        .map(line -> OneLine.of(line, Integer.MAX_VALUE))
+        .toList();
   }
 
   /** Returns the history of these weights on top of a base. A job that both list counts once. */

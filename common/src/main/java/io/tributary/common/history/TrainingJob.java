@@ -5,9 +5,11 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param run tells jobs of the same name apart
  * @param rounds that are in the model
+ * @param withdrawals of sites whose data is in the model
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record TrainingJob(
@@ -26,7 +29,9 @@ public record TrainingJob(
     Noise noise,
     @Nullable DpSgd dpSgd,
     boolean secureAggregation,
-    @Nullable Evaluation evaluation) {
+    @Nullable Evaluation evaluation,
+    @Nullable ClassCoverage classes,
+    @Nullable List<Withdrawal> withdrawals) {
 
   /** The noise that Tributary added. It cannot check what a user's own trainer adds. */
   public enum Noise {
@@ -60,7 +65,14 @@ public record TrainingJob(
     }
   }
 
+  /**
+   * A steward has taken her approval of the job back, and the coordinator heard of it on this day.
+   */
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  public record Withdrawal(@Nullable String site, String date) {}
+
   public TrainingJob {
+    withdrawals = withdrawals == null || withdrawals.isEmpty() ? null : List.copyOf(withdrawals);
     Checks.required("name", name);
     Checks.atLeast("rounds", rounds, 0);
     Checks.required("noise", noise);
@@ -81,13 +93,25 @@ public record TrainingJob(
         noisy ? Noise.DP_SGD : Noise.NONE,
         noisy ? DpSgd.of(job) : null,
         job.masksUpdates() && !simulated,
+        null,
+        null,
         null);
   }
 
   /** Returns the job at one of its checkpoints. */
   public TrainingJob at(int round, @Nullable Sites trainedBy, @Nullable Evaluation scored) {
     return new TrainingJob(
-        name, run, simulated, round, trainedBy, noise, dpSgd, secureAggregation, scored);
+        name,
+        run,
+        simulated,
+        round,
+        trainedBy,
+        noise,
+        dpSgd,
+        secureAggregation,
+        scored,
+        classes,
+        withdrawals);
   }
 
   /** Notes a restore, which matters only to a private job. */
@@ -103,9 +127,26 @@ public record TrainingJob(
   }
 
   TrainingJob withoutSiteNames() {
-    return sites == null
-        ? this
-        : at(rounds, new Sites(sites.count, sites.inEveryRound, null), evaluation);
+    TrainingJob counted =
+        sites == null
+            ? this
+            : at(rounds, new Sites(sites.count, sites.inEveryRound, null), evaluation);
+    return withdrawals == null
+        ? counted
+        : Kinds.with(
+            counted,
+            "withdrawals",
+            withdrawals.stream().map(each -> new Withdrawal(null, each.date)).toList());
+  }
+
+  Stream<String> withdrawalWarnings() {
+    return Stream.ofNullable(withdrawals)
+        .flatMap(List::stream)
+        .map(
+            each ->
+                "%s withdrew its approval of job %s on %s, but its data is still in the weights. Only training anew without it takes the data out."
+                    .formatted(
+                        each.site == null ? "A site" : "Site " + each.site, name, each.date));
   }
 
   /** Whether it is known to have neither changed the model nor spent any of its epsilon. */

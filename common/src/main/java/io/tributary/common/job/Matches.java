@@ -30,6 +30,10 @@ final class Matches {
         && (!entities || Math.max(total(0), total(1)) <= examples);
   }
 
+  private boolean occurs(int c) {
+    return counts.get(3 * c) + counts.get(3 * c + 1) > 0;
+  }
+
   private long total(int column) {
     return IntStream.range(0, names.size()).mapToLong(c -> counts.get(3 * c + column)).sum();
   }
@@ -37,8 +41,7 @@ final class Matches {
   Scores scores(long examples) {
     List<Scores.OfClass> classes =
         IntStream.range(0, names.size())
-            // seqeval averages over the types that occur, scikit-learn over all labels
-            .filter(c -> !entities || counts.get(3 * c) + counts.get(3 * c + 1) > 0)
+            .filter(c -> !entities || occurs(c))
             .mapToObj(
                 c ->
                     scored(
@@ -53,7 +56,8 @@ final class Matches {
         examples,
         accuracy,
         null,
-        classes.stream().mapToDouble(Scores.OfClass::f1).average().orElse(0),
+        classes.stream().mapToDouble(Scores.OfClass::f1).sum()
+            / Math.max(1, IntStream.range(0, names.size()).filter(this::occurs).count()),
         null,
         null,
         null,

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
  * output; what does not apply is absent.
  *
  * @param balancedAccuracy mean recall of the classes that occur
- * @param macroF1 mean F1 of all classes; 0 for one that does not occur
+ * @param macroF1 mean F1 of the classes that occur or are answered
  * @param auc of more than two classes the mean of each against the rest; absent if one class only
  *     occurs, or if the scores lie too close together to tell it. Of several labels the mean of
  *     those that have one, on a test set only
@@ -27,7 +27,7 @@ import java.util.stream.Collectors;
  * @param f1 micro-averaged over entities, or over the labels of a multi-label job. Accuracy is then
  *     that of words, or the share of texts with all labels right
  * @param entities how many the examples hold, which are words then
- * @param byClass of each entity type or label
+ * @param byClass of each entity type or label, and in a round's record of each class
  * @param accuracyInterval Wilson's; absent where the examples are words or tokens
  * @param aucInterval DeLong's
  * @param majorityP of McNemar's exact two-sided test against always answering the majority

@@ -136,6 +136,8 @@ final class Html {
     String label =
         switch (verb) {
           case "submit" -> "New job";
+          case "go-on" -> "Go on without them";
+          case "continue" -> "Continue the model";
           case "invite" -> "Invite a site";
           default -> Character.toUpperCase(verb.charAt(0)) + verb.substring(1);
         };

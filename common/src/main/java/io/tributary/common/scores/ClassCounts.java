@@ -64,6 +64,7 @@ public record ClassCounts(List<Long> counts, List<Long> ranks) {
     DoubleSummaryStatistics recall = new DoubleSummaryStatistics();
     List<RankHistogram.Auc> auc = new ArrayList<>();
     double f1 = 0;
+    int occurring = 0;
     int frequent = 0;
     String onlyAnswer = null;
     for (int c = 0; c < classes; c++) {
@@ -72,6 +73,7 @@ public record ClassCounts(List<Long> counts, List<Long> ranks) {
       double right = counts.get(3 * c + 2).doubleValue();
       frequent = own > counts.get(3 * frequent) ? c : frequent;
       onlyAnswer = answered == examples ? names.get(c) : onlyAnswer;
+      occurring += own + answered > 0 ? 1 : 0;
       if (own > 0) {
         recall.accept(right / own);
         f1 += 2 * right / (own + answered);
@@ -87,7 +89,7 @@ public record ClassCounts(List<Long> counts, List<Long> ranks) {
         examples,
         accuracy,
         recall.getAverage(),
-        f1 / classes,
+        f1 / Math.max(1, occurring),
         RankHistogram.Auc.mean(auc),
         names.get(frequent),
         (double) counts.get(3 * frequent) / examples,

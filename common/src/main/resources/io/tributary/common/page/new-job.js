@@ -24,7 +24,7 @@ export async function refresh(signal) {
 /**
  * @param {HTMLElement} place
  * @param {AbortSignal} signal
- * @param {URLSearchParams} wish its "new" may name a job to clone
+ * @param {URLSearchParams} wish its "new" may name a job to clone, or with "draft" one to continue
  */
 export async function open(place, signal, wish) {
   if (!typed || !place.firstChild) build(place, await call('v1/templates'));
@@ -32,11 +32,11 @@ export async function open(place, signal, wish) {
   await refresh(signal);
   const original = wish.get('new');
   if (!original) return;
-  const written = await call(jobPath(original) + '/stated').catch(error => ({yaml: '# ' + reason(error)}));
-  const yaml = written.yaml ?? '# Its stated keys were not stored, so the defaults below do not follow your changes.\n'
-    + await call(jobPath(original) + '/yaml').catch(error => '# ' + reason(error));
+  const written = await call(jobPath(original) + '/drafts').then(
+    drafts => drafts[wish.get('draft') ?? 'copy'] ?? {yaml: `# ${original} has no model to continue.`},
+    error => ({yaml: '# ' + reason(error)}));
   if (signal.aborted) return;
-  editor.edit(`# A copy of ${original}. It starts afresh.\nname: ${original}-2\n` + yaml.replace(/^(name: .*|---)\n/gm, ''), written.stated);
+  editor.edit(written.yaml, written.stated);
   history.replaceState(null, '', '#new');
   typed = true;
 }

@@ -12,6 +12,8 @@ import {button, el, say} from './dom.js';
  * @property {Record<string, {text: string, look: string}>} summary
  * @property {?string} explanation
  * @property {?string} objection
+ * @property {Record<string, number>} labels
+ * @property {boolean} labelsSent
  */
 
 document.head.append(el('link', {rel: 'stylesheet', href: 'review.css'}));
@@ -38,13 +40,15 @@ export async function review(digest) {
 }
 
 /** @param {Review} read */
-function findings({job, request, leaves, yaml, summary, explanation, objection}) {
+function findings(read) {
+  const {job, request, leaves, yaml, summary, explanation, objection} = read;
   const state = job.state + (job.by ? ' by ' + job.by : '') + (job.reason ? ': ' + job.reason : '');
   const {warning, 'secure aggregation': aggregation, 'differential privacy at this site': noise} = summary;
   return [
     el('dl', {class: 'request'}, ...Object.entries(request).map(([name, text]) => fact(name, {text, look: 'plain'}))),
     el('p', {class: 'bad'}, objection ? 'This site cannot take the job: ' + objection.replace(/^this site would refuse the job: /, '') : ''),
     el('p', {class: 'warn'}, warning ? 'Warning: ' + warning.text : ''),
+    ...lackingLabels(read),
     ...(explanation ? [
       el('h3', {}, 'What leaves this site if you approve'),
       el('ul', {}, ...leaves.map(sentence => el('li', {}, sentence))),
@@ -54,6 +58,19 @@ function findings({job, request, leaves, yaml, summary, explanation, objection})
     passage('The job itself', yaml, !explanation),
     el('dl', {}, fact('state', {text: state, look: 'plain'}), fact('digest', {text: job.digest, look: 'code'})),
   ];
+}
+
+/** @param {Review} read */
+function lackingLabels({job, labels, labelsSent}) {
+  const items = Object.entries(labels).map(([name, count]) => el('li', {}, `${name} (${count} ${count === 1 ? 'record' : 'records'})`));
+  if (items.length === 0) return [];
+  const sent = 'The coordinator gets these names, and its operator can add them to a new job.';
+  const status = el('span', {role: 'status', class: 'hint'}, labelsSent ? sent : 'Only the names leave, and only if you send them. That does not approve the job.');
+  const send = button('Send these names', () => post(`v1/approvals/${job.digest}/send-labels`).then(() => {
+    send.hidden = true;
+    say(status, sent);
+  }, error => say(status, reason(error))), {hidden: labelsSent});
+  return [el('h3', {}, 'Labels of this site that the job lacks'), el('ul', {}, ...items), el('div', {class: 'actions'}, send, status)];
 }
 
 /**
@@ -94,6 +111,6 @@ function decision({job, explanation}, done) {
       problem),
     el('div', {class: 'actions'},
       button('Approve', () => decide('approve'), {class: 'primary', hidden: !explanation || job.state === 'approved'}),
-      button('Refuse', () => decide('refuse'), {class: 'danger'}),
+      button(job.state === 'approved' ? 'Withdraw the approval' : 'Refuse', () => decide('refuse'), {class: 'danger'}),
       el('span', {class: 'hint'}, 'A changed job needs a new approval. What has left cannot be called back.')));
 }

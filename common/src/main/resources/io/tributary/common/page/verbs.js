@@ -25,7 +25,20 @@ export async function act(verb, job) {
     location.hash = 'new';
   } else if (verb === 'clone') {
     location.hash = 'new=' + job;
-  } else if (verb !== 'stop' || await confirmed(`Stop ${job}?`, 'It cannot be resumed. Its newest model stays.', 'Stop the job')) {
-    await post(`${jobPath(job)}/${verb}`);
+  } else if (verb === 'continue') {
+    location.hash = `new=${job}&draft=continued`;
+  } else if (await agreed(verb, job)) {
+    await post(`${jobPath(job)}/${verb === 'go-on' ? 'resume' : verb}`);
   }
+}
+
+/**
+ * @param {string} verb
+ * @param {string} job
+ */
+async function agreed(verb, job) {
+  if (verb === 'delete') {
+    return confirmed(`Delete ${job}?`, "Its models or its result are deleted for good. Its scores, its signed log and the sites' copies stay.", 'Delete the job');
+  }
+  return verb !== 'stop' || confirmed(`Stop ${job}?`, 'It cannot be resumed. Its newest model stays.', 'Stop the job');
 }

@@ -31,8 +31,11 @@ public final class BestRound {
   /** Begins each line of a remark that is a warning. */
   public static final String WARNING = "warning: ";
 
-  /** Begins the one note on a job that is no warning. */
+  /** Begins the note on the checkpoint that a job has kept. */
   public static final String KEPT = "The job kept its best checkpoint: ";
+
+  /** Begins the note that compares a model with the one that its job has continued. */
+  public static final String COMPARED = "Compared with the model that it continues, ";
 
   private final JobSpec job;
   private final Convergence convergence;
@@ -71,7 +74,8 @@ public final class BestRound {
       if (trained && record.heldOut().loss() != null && roundsByScorers.size() < 2) {
         roundsByScorers.putIfAbsent(scorers(record), record.round());
       }
-      boolean knowsMore = addSitesOfSolve(record);
+      // An added class may have no validation record to show its gain.
+      boolean knowsMore = addSitesOfSolve(record) || isFirstContinuedHead(record);
       if (trained
           && record.heldOut().loss() != null
           && (best == null
@@ -81,6 +85,13 @@ public final class BestRound {
         best = record;
       }
     }
+  }
+
+  private boolean isFirstContinuedHead(RoundRecord record) {
+    return Exchanges.continueHead(job)
+        && best != null
+        && best.outcome().equals("initial")
+        && HeadState.Solve.gaveHead(record.headSolve(), record.reason());
   }
 
   /** Returns whether a solve had a new site. The shared sites cannot show what its classes gain. */

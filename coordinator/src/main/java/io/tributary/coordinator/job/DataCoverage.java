@@ -154,6 +154,13 @@ public final class DataCoverage {
         .anyMatch(note::startsWith);
   }
 
+  /** Whether a job's note is a warning, and no plan or result. */
+  public static boolean isWarning(String note) {
+    return !isPlan(note)
+        && !note.startsWith(BestRound.KEPT)
+        && !note.startsWith(BestRound.COMPARED);
+  }
+
   private String encoded() {
     int most = RoundProgram.of(job).maxSites();
     return sizes.size() > most ? "the records of up to " + sites(most) : "all records";
@@ -352,7 +359,9 @@ public final class DataCoverage {
   /** Appends warnings to a summary's remark, which is null if there is nothing to say. */
   public static @Nullable String appended(@Nullable String remark, List<String> warnings) {
     return Stream.concat(
-            Stream.ofNullable(remark), warnings.stream().map(text -> BestRound.WARNING + text))
+            Stream.ofNullable(remark),
+            warnings.stream()
+                .map(text -> text.startsWith(BestRound.COMPARED) ? text : BestRound.WARNING + text))
         .reduce((one, other) -> one + "\n" + other)
         .orElse(null);
   }

@@ -27,6 +27,7 @@ final class EvaluationDriver extends Phase {
   private final EvaluationMachine machine;
   private final TaskId task;
   private final FrozenSites frozen;
+  private final SeenClasses classes;
   private final Consumer<EvaluationState.Finished> audience;
   private EvaluationState state;
   private boolean ended;
@@ -36,11 +37,12 @@ final class EvaluationDriver extends Phase {
       TaskMessages messages,
       EvaluationPlan plan,
       ModelReference model,
-      FrozenSites frozen,
+      RoundHistory history,
       Consumer<EvaluationState.Finished> audience) {
     super(context, messages, model);
     this.plan = plan;
-    this.frozen = frozen;
+    this.frozen = history.frozen();
+    this.classes = history.classes;
     this.machine = new EvaluationMachine(plan);
     this.task =
         new TaskId(context.runId(), plan.round(), EvaluationMachine.ATTEMPT, TaskId.Kind.EVALUATE);
@@ -128,6 +130,7 @@ final class EvaluationDriver extends Phase {
                   ? privacy(report.getPrivacy())
                   : null);
       loss.answers().requirePossible(context.spec(), loss.exampleCount());
+      classes.reported(site, report);
       event = new EvaluationEvent.Reported(context.now(), site, loss);
     } catch (IllegalArgumentException e) {
       event = new EvaluationEvent.ReportRefused(context.now(), site, e.getMessage());

@@ -3,6 +3,7 @@ package io.tributary.coordinator.job;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.job.internal.ShownState;
@@ -91,6 +92,7 @@ public final class JobRunner {
 
   private final SortedMap<SiteName, String> absent = new TreeMap<>(); // by their own word, and why
 
+  private Runnable afterHold; // while the job waits for further sites; else null
   private TestData test; // null but in a simulation
 
   // ---- what people are told ----
@@ -233,12 +235,46 @@ public final class JobRunner {
     }
   }
 
-  /** Keeps the first evaluation from beginning however many sites are there, or lets it begin. */
-  public void holdStart(boolean holds) {
-    if (holds != roundZero.isHeld) {
-      roundZero.isHeld = holds;
+  /**
+   * Ends a {@link Hold}. The next step gathers so many sites, which may be busy with another job.
+   */
+  public void release(int sites) {
+    Runnable next = afterHold;
+    afterHold = null;
+    if (next != null && !isHalted()) {
+      roundZero.expected = sites;
+      plans.expected = sites;
+      next.run();
+    }
+  }
+
+  /** Some of the sites that a release has counted on are gone again. */
+  public void expectAtMost(int sites) {
+    if (sites < roundZero.expected) {
+      roundZero.expected = sites;
       gatherAnew();
     }
+  }
+
+  private boolean isHeld(Optional<Set<SiteName>> asked, Runnable then) {
+    afterHold = then;
+    if (isHalted() || !context.gateway().holds(new Hold(asked, history.classes::lackingAt))) {
+      afterHold = null;
+      return false;
+    }
+    inbox.isAnswering = true;
+    context.gateway().needChanged();
+    return true;
+  }
+
+  /** Whether a site that comes now can still bring its classes into the first head. */
+  private boolean isOpenToClasses(ModelReference base) {
+    return Exchanges.areNoisy(context.spec())
+        ? base.round() == 1 && !context.spec().masksUpdates()
+        : base.round() > 0
+            && base.next().isExchange()
+            && base.untrained().isEmpty()
+            && !context.spec().masksUpdates();
   }
 
   /** Lets a job that only evaluates do with fewer sites than its quorum. */
@@ -263,11 +299,6 @@ public final class JobRunner {
         && open.map(Phase::state).orElse(null) instanceof EvaluationState.Gathering;
   }
 
-  /** Whether the first evaluation has begun. */
-  public boolean hasOfferedTasks() {
-    return round > 0 || open.filter(phase -> !phase.state().tasks().isEmpty()).isPresent();
-  }
-
   /** Whether the job's next step cannot begin until more sites are there. */
   public boolean awaitsSites(int connectedSites) {
     return !isHalted()
@@ -279,7 +310,7 @@ public final class JobRunner {
 
   /** Returns the sites that the open round needs, or else the next one. */
   public SiteNeed need() {
-    if (isHalted() || (open.isEmpty() && cancelGathering == null)) {
+    if (isHalted() || (open.isEmpty() && cancelGathering == null && afterHold == null)) {
       return SiteNeed.NONE;
     }
     if (roundDriver().isPresent()) {
@@ -305,7 +336,7 @@ public final class JobRunner {
                 now instanceof RoundState.Waiting
                     || now instanceof RoundState.Opening
                     || now instanceof EvaluationState.Gathering)
-        .orElse(cancelGathering != null);
+        .orElse(cancelGathering != null || afterHold != null);
   }
 
   /** A site has declined the whole job; its open task ends at once. */
@@ -470,7 +501,7 @@ public final class JobRunner {
   public boolean worksFor(SiteName site) {
     return open.map(phase -> phase.state().tasks().get(site))
         .map(task -> task.state().isWorking())
-        .orElse(open.isEmpty());
+        .orElse(open.isEmpty() && afterHold == null);
   }
 
   // ---- one phase after the other, from wherever the ledger says that the job stands ----
@@ -493,6 +524,7 @@ public final class JobRunner {
   /** A new head: every connected site gets its entry. */
   private void published(ModelReference model) {
     head = Optional.of(model);
+    history.classes.published(model);
     newestEntry = answers.entries(context.runId(), model.round(), 1);
     connected.forEach(this::sendNewestEntry);
   }
@@ -584,6 +616,9 @@ public final class JobRunner {
             0, roundZero.wantedSites(), context.spec().round().startWaitMillis(), Optional.empty()),
         initial,
         finished -> {
+          if (isHeld(Optional.of(RoundZero.answering(finished)), () -> evaluateInitial(initial))) {
+            return;
+          }
           RoundZero.Outcome outcome = roundZero.conclude(initial, finished);
           switch (outcome.next()) {
             case GO_ON -> nextRound();
@@ -604,7 +639,7 @@ public final class JobRunner {
             messages,
             plan,
             model,
-            history.frozen(),
+            history,
             finished -> {
               closePhase();
               then.accept(finished);
@@ -627,7 +662,7 @@ public final class JobRunner {
     } else if (base.next().round() > context.spec().rounds()
         || history.best().whyEnough() != null) {
       finish(base);
-    } else {
+    } else if (!isOpenToClasses(base) || !isHeld(Optional.empty(), this::nextRound)) {
       round = base.round() + 1;
       if (base.round() == 0 || base.isResult()) {
         history.start();
@@ -639,7 +674,11 @@ public final class JobRunner {
   private void train(ModelReference base, Optional<Recovered> recovered) {
     try {
       if (context.masks().isPresent()) {
-        context.masks().get().found(context.crash(), history.frozen()::admits);
+        context
+            .masks()
+            .get()
+            .found(
+                context.crash(), site -> history.frozen().admits(site) && !roundZero.hasLeft(site));
       }
     } catch (StatementException e) {
       end(JobState.FAILED, e.getMessage());

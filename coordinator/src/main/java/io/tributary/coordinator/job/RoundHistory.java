@@ -67,9 +67,11 @@ final class RoundHistory {
   private Double initialLoss;
   private final BestRound best;
   private final FrozenSites frozen;
+  final SeenClasses classes;
 
   RoundHistory(JobContext context) {
     this.context = context;
+    this.classes = new SeenClasses(context.spec());
     this.frozen = new FrozenSites(context.spec());
     this.best = new BestRound(context.spec(), List.of());
   }
@@ -193,7 +195,8 @@ final class RoundHistory {
             wallMillis / MILLIS_PER_SECOND,
             (wallMillis - busyMillis) / MILLIS_PER_SECOND,
             context.progress().pace(),
-            result.solve().map(solve -> KebabCase.of(solve.outcome())).orElse(null));
+            result.solve().map(solve -> KebabCase.of(solve.outcome())).orElse(null),
+            classes.untrainedAfter(sites));
     remember(record);
     // durable before the next attempt opens: afterwards the ledger cannot rebuild it
     context.ledger().addRecord(context.runId(), round, attempt.attempt(), Json.of(record));
@@ -212,6 +215,7 @@ final class RoundHistory {
     recent.addLast(record);
     best.add(record);
     frozen.add(record);
+    classes.add(record);
     best.kept(true).ifPresent(kept -> context.models().retain(kept.modelDigest()));
     if (record.outcome().equals("initial")) {
       initialLoss = record.heldOut().loss();
@@ -304,12 +308,13 @@ final class RoundHistory {
         loss.exampleCount(),
         reason,
         sites,
-        stated ? answers.scores(context.spec(), answered) : null,
+        stated ? classes.scores(answers, answered) : null,
         reports.stream()
             .map(HeldOutLoss::statistics)
             .filter(Objects::nonNull)
             .reduce(Statistics::plus)
             .orElse(null),
-        PrivateResults.of(context.spec(), reports, stated));
+        PrivateResults.of(context.spec(), reports, stated),
+        stated ? classes.unscored(answers) : null);
   }
 }

@@ -38,6 +38,7 @@ public final class RoundPlans {
   SiteChooser chooser = base -> Optional.empty();
   boolean forgetsRefusals;
   boolean takesAllSites;
+  int expected; // by the step after a hold
 
   RoundPlans(JobContext context, RoundHistory history) {
     this.context = context;
@@ -74,7 +75,10 @@ public final class RoundPlans {
       Set<SiteName> here,
       int absent) {
     int connected = here.size();
-    int asked = Math.max(connected, recovered.map(known -> known.tasks().size()).orElse(0));
+    int asked =
+        Math.max(
+            Math.max(connected, expected), recovered.map(known -> known.tasks().size()).orElse(0));
+    expected = 0;
     RoundRules stated = withNewSites(asked);
     RoundRules rules =
         chosen
@@ -103,11 +107,11 @@ public final class RoundPlans {
                 : 0);
     if (step.sites() instanceof RoundStep.Present present) {
       // Within a solve, only the first exchange after a site's loss waits for it.
-      int expected =
+      int before =
           step.stage().exchange() > 1 && !step.stage().isCensus()
               ? sitesOf(context.ledger(), context.job(), step.sequence() - 1).size()
               : history.sitesLately();
-      cohort = Math.max(quorum, Math.min(Math.max(asked, expected), present.max()));
+      cohort = Math.max(quorum, Math.min(Math.max(asked, before), present.max()));
     } else if (step.sites() instanceof RoundStep.SameAs same) {
       cohort = chosen.orElseThrow().size();
       quorum = same.waits() ? cohort : 1;

@@ -41,6 +41,8 @@ import java.util.stream.Collectors;
  *     step; absent if there are none
  * @param headSolve how the solve of a head has ended with it: {@code solved}, {@code no-better},
  *     {@code lacks-classes} or {@code cut-short}; absent without one
+ * @param untrainedClasses those of which this job has given the model no record, as hexadecimal
+ *     bytes in which class i is bit i % 8 of byte i / 8; absent if that is not known
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record RoundRecord(
@@ -60,8 +62,9 @@ public record RoundRecord(
     double seconds,
     double overheadSeconds,
     List<SitePace> pace,
-    String headSolve) {
-  /** The constructor of release f0be87fc, which had no {@code headSolve}. */
+    String headSolve,
+    String untrainedClasses) {
+  /** The constructor of release f0be87fc. */
   public RoundRecord(
       String job,
       int round,
@@ -96,6 +99,7 @@ public record RoundRecord(
         seconds,
         overheadSeconds,
         pace,
+        null,
         null);
   }
 
@@ -207,6 +211,8 @@ public record RoundRecord(
    * @param scores on the union of all reports' examples, by exact sums and without bounds; absent
    *     without a loss, and for a model that has neither classes nor a number
    * @param privacy of a private job; absent if a site of an older release has reported
+   * @param unscoredClasses those that no scored example has, written as {@code untrainedClasses}
+   *     are; absent if there are none
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record HeldOut(
@@ -217,7 +223,8 @@ public record RoundRecord(
       List<SiteLoss> sites,
       Scores scores,
       Statistics statistics,
-      Privacy privacy) {
+      Privacy privacy,
+      String unscoredClasses) {
     /** For a job without privacy. */
     public HeldOut(
         Double loss,
@@ -227,7 +234,7 @@ public record RoundRecord(
         List<SiteLoss> sites,
         Scores scores,
         Statistics statistics) {
-      this(loss, lossTotal, exampleCount, reason, sites, scores, statistics, null);
+      this(loss, lossTotal, exampleCount, reason, sites, scores, statistics, null, null);
     }
 
     /** Earlier releases stored a bounded loss. The sites' reports beside it give the true one. */

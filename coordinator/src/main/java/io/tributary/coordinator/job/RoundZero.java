@@ -23,6 +23,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
@@ -55,7 +56,7 @@ final class RoundZero {
   final Map<SiteName, String> declines = new HashMap<>();
   int quorum;
   int maxAbsent;
-  boolean isHeld;
+  int expected;
 
   /** The runner keeps the connected and the absent sites up to date. */
   RoundZero(
@@ -75,9 +76,22 @@ final class RoundZero {
 
   /** The job's sites are still coming, so it waits for all of them. */
   int wantedSites() {
-    return isHeld
-        ? RoundRules.MAX_COHORT
-        : Math.max(quorum, context.spec().round().cohort() - maxAbsent);
+    return Math.max(Math.max(quorum, expected), context.spec().round().cohort() - maxAbsent);
+  }
+
+  static Set<SiteName> answering(EvaluationState.Finished evaluation) {
+    return evaluation.tasks().entrySet().stream()
+        .filter(task -> !(task.getValue().state() instanceof SiteState.Dropped))
+        .map(Map.Entry::getKey)
+        .collect(Collectors.toSet());
+  }
+
+  /** Whether a site that may have given its key has declined while the job waited for others. */
+  boolean hasLeft(SiteName site) {
+    return expected > 0
+        && declines.containsKey(site)
+        && absent.containsKey(site)
+        && JobMasks.named(context.spec()).isEmpty();
   }
 
   /** Begins the wait for the named members of secure aggregation, and returns what cancels it. */

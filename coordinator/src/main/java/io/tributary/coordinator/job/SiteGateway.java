@@ -41,6 +41,11 @@ public interface SiteGateway {
   /** The job has moved on, and may need other sites now. */
   default void needChanged() {}
 
+  /** Whether the job must wait here, until {@link JobRunner#release} is called. */
+  default boolean holds(Hold hold) {
+    return false;
+  }
+
   /** A round or an evaluation goes on after its default deadline; the cause is for people. */
   default void delayed(TaskId.Kind kind, String cause) {}
 

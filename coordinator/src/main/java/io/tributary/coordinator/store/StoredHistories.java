@@ -94,7 +94,7 @@ public final class StoredHistories {
     }
   }
 
-  private static UserErrorException failed(Path file, Exception cause) {
+  static UserErrorException failed(Path file, Exception cause) {
     return UserErrorException.failed(
         "%s cannot be used (%s): check its permissions and its disk"
             .formatted(file, OneLine.of(cause)),

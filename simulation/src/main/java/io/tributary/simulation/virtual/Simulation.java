@@ -33,6 +33,7 @@ import io.tributary.common.tls.TlsMaterial;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.coordinator.CoordinatorCore;
 import io.tributary.coordinator.internal.scheduling.ServedJobs;
+import io.tributary.coordinator.internal.views.ModelNotes;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.DataCoverage;
 import io.tributary.coordinator.job.JobSummary;
@@ -62,6 +63,7 @@ import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 
 /**
  * A federation in one process: the real coordinator, ledger, spools, update pipeline and trainers,
@@ -105,6 +107,8 @@ public final class Simulation {
   private final List<RoundLine> lines = new ArrayList<>();
   private final BestRound best;
   private final DataCoverage coverage;
+  private Supplier<List<String>> modelNotes = List::of; // once the ledger is open
+
   private long lineNanos = startNanos;
   private long lineTrainingNanos;
 
@@ -204,6 +208,11 @@ public final class Simulation {
           sites.values().stream().mapToInt(SimulatedData.Site::size).max().orElse(0),
           plans.values().stream().mapToLong(LocalPlan::steps).sum() * job.passes());
       lines.forEach(audience::round);
+      modelNotes =
+          () ->
+              new ModelNotes(ledger, home.path())
+                  .of(ledger.jobNamed(job.name()).orElseThrow(), List::of)
+                  .notes();
       if (known.isPresent() && known.get().state().isEnded()) {
         JobRow run = known.get();
         return result(run.shownState(), run.reason().isEmpty() ? null : run.reason(), null, 0);
@@ -451,7 +460,12 @@ public final class Simulation {
         options.out().toAbsolutePath().normalize().toString(),
         lines,
         last == null ? null : last.heldOut().scores(),
-        DataCoverage.appended(
-            best.remark(completed), completed ? coverage.shortfalls() : List.of()));
+        DataCoverage.appended(best.remark(completed), completed ? notes() : List.of()));
+  }
+
+  private List<String> notes() {
+    List<String> notes = new ArrayList<>(coverage.shortfalls());
+    notes.addAll(modelNotes.get());
+    return notes;
   }
 }

@@ -8,8 +8,10 @@ import io.tributary.client.SitePolicy;
 import io.tributary.client.SiteSetup;
 import io.tributary.client.SiteTraining;
 import io.tributary.client.TaskExecutor;
+import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TableColumns;
 import io.tributary.client.internal.task.PrivateWork;
+import io.tributary.client.internal.task.SiteClasses;
 import io.tributary.client.internal.terms.PrivateTerms;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
@@ -35,9 +37,11 @@ import io.tributary.training.RecordModel;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * A client without a process of its own: the deployed program's {@link ClientCore} with virtual
@@ -50,7 +54,7 @@ import java.util.function.Consumer;
  *
  * <p>On the simulation's thread only, but for training and evaluation.
  */
-final class VirtualClient implements LocalTrainer {
+final class VirtualClient implements LocalTrainer, SiteClasses.Holder {
   /** No bound but the machine's: the job is that of whoever simulates. */
   private static final SitePolicy POLICY =
       Kinds.create(
@@ -100,6 +104,11 @@ final class VirtualClient implements LocalTrainer {
   @Override
   public LocalPlan plan(JobSpec job) {
     return plan;
+  }
+
+  @Override
+  public Optional<SiteData> data() {
+    return Optional.ofNullable(site.data()).map(Supplier::get);
   }
 
   @Override

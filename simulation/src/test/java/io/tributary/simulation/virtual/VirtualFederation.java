@@ -135,7 +135,7 @@ abstract class VirtualFederation {
   /**
    * The threads of one process. After a kill nothing runs on them, and the process starts again.
    */
-  private final class Life implements Executor, Timer, CrashPoint {
+  final class Life implements Executor, Timer, CrashPoint {
     private final String who;
     private boolean killed;
 
@@ -195,7 +195,7 @@ abstract class VirtualFederation {
     }
   }
 
-  private record AtOnce(Life life) implements TaskExecutor, TaskControl {
+  record AtOnce(Life life) implements TaskExecutor, TaskControl {
     @Override
     public <R> Ticket submit(
         TaskId task, Work<R> work, ProgressListener progress, Consumer<Ending<R>> ended) {
@@ -312,12 +312,7 @@ abstract class VirtualFederation {
                 life,
                 life::after,
                 listener ->
-                    core.admit(
-                            new Caller(
-                                name,
-                                ByteString.EMPTY,
-                                site,
-                                site.equals("e") ? capabilitiesOfE : Caller.CAPABILITIES))
+                    core.admit(new Caller(name, ByteString.EMPTY, site, capabilities(site)))
                         .thenApply(
                             far ->
                                 MemoryConnection.open(
@@ -332,6 +327,10 @@ abstract class VirtualFederation {
                 Optional.of(ClientPorts.Masks.of(home.resolve("masks"), () -> material)))));
     clients.get(site).start();
     time.advance(0);
+  }
+
+  List<String> capabilities(String site) {
+    return site.equals("e") ? capabilitiesOfE : Caller.CAPABILITIES;
   }
 
   void submit(JobSpec job, int sites) {

@@ -50,7 +50,7 @@ record ModelCard(
         # %s
 
         This %s was exported by Tributary, a framework for federated learning.
-
+        %s
         ## Usage
 
         ```python
@@ -72,6 +72,7 @@ record ModelCard(
             .formatted(
                 escaped(name),
                 adapter ? "LoRA adapter" : "model",
+                limitations(),
                 code(architecture),
                 missingWeightsNote()
                     + baseNote()
@@ -90,6 +91,14 @@ record ModelCard(
                 evaluation()
                     .map(this::scores)
                     .orElse("No scores were recorded with this copy of the model."));
+  }
+
+  private String limitations() {
+    return history.warnings().isEmpty()
+        ? ""
+        : history.warnings().stream()
+            .map(warning -> "- " + escaped(warning) + "\n")
+            .collect(Collectors.joining("", "\n## Limitations\n\n", ""));
   }
 
   private Map<String, Object> metadata(String architecture) {

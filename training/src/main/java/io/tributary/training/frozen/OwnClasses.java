@@ -17,21 +17,27 @@ public final class OwnClasses {
   private static final float NEVER = -1e4f;
 
   private final LastLayer last;
-  private final BitSet present = new BitSet();
+  private final BitSet present;
 
   public OwnClasses(TextModelConfig config, Examples examples) {
     this.last = LastLayer.of(config).orElseThrow();
+    this.present = isSoftmax() ? among(config, examples) : new BitSet();
+  }
+
+  /** Returns the classes, tags or labels that some example has. */
+  public static BitSet among(TextModelConfig config, Examples examples) {
+    int outputs = config.head().classes();
+    BitSet found = new BitSet();
     TokenBatch one = TokenBatch.of(config, 1);
-    for (int i = 0;
-        isSoftmax() && i < examples.count() && present.cardinality() < last.shape().outputs();
-        i++) {
+    for (int i = 0; i < examples.count() && found.cardinality() < outputs; i++) {
       one.clear();
       examples.fill(i, one, 0);
-      IntStream.range(0, one.slots())
-          .map(one::target)
-          .filter(target -> target >= 0)
-          .forEach(present::set);
+      (config.head().realTargets()
+              ? IntStream.range(0, outputs).filter(label -> one.value(0, label) > 0)
+              : IntStream.range(0, one.slots()).map(one::target).filter(target -> target >= 0))
+          .forEach(found::set);
     }
+    return found;
   }
 
   private boolean isSoftmax() {

@@ -201,7 +201,17 @@ class HeadPoolingTest {
         ModelHistory.of(Origin.SUPPLIED)
             .then(
                 new TrainingJob(
-                    "pilot", run, false, 1, null, TrainingJob.Noise.NONE, null, false, null));
+                    "pilot",
+                    run,
+                    false,
+                    1,
+                    null,
+                    TrainingJob.Noise.NONE,
+                    null,
+                    false,
+                    null,
+                    null,
+                    null));
     EmbeddedHistory.write(
         new HistoryFile(Histories.digestOfExport(out), history), out.resolve(config));
     Files.delete(out.resolve(HistoryFile.NAME));

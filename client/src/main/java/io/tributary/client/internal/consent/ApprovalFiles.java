@@ -31,9 +31,12 @@ import org.jspecify.annotations.Nullable;
  * jobs/DIGEST.submitter who submitted it, on the coordinator's word
  * jobs/DIGEST.read      `client explain` or the page has shown it
  * jobs/DIGEST.decision  who approved or refused it; one that cannot be read approves nothing
+ * jobs/DIGEST.refused   it was once refused in this federation, so its coordinator hears the decision
  * </pre>
  */
 public final class ApprovalFiles {
+  static final String REFUSED = ".refused";
+
   private static final int MAX_UNREAD = 64;
   private static final int SHORT_DIGITS = 12;
 
@@ -137,12 +140,16 @@ public final class ApprovalFiles {
         Files.delete(file);
       }
     }
+    for (Path file : SiteHome.newestFirst(directory, "*.{labels*,refused}")) {
+      Files.delete(file);
+    }
     DurableFiles.syncDirectory(directory);
   }
 
   /** A job has ended that nobody may have read. */
   void forgetUnread(String digest) throws IOException {
     if (Files.notExists(directory.resolve(digest + ".read")) && decision(digest).isEmpty()) {
+      Files.deleteIfExists(directory.resolve(digest + LabelFiles.FOUND));
       Files.deleteIfExists(directory.resolve(digest + ".json"));
       Files.deleteIfExists(directory.resolve(digest + ".submitter"));
     }
@@ -182,7 +189,7 @@ public final class ApprovalFiles {
       }
       return all;
     } catch (IOException e) {
-      throw unusable(e);
+      throw unusable(directory, e);
     }
   }
 
@@ -264,6 +271,7 @@ public final class ApprovalFiles {
         ConfigReader.toCanonicalJson(
             new Decision(job.digest(), approved, who, reason == null ? null : OneLine.of(reason))));
     if (!approved) {
+      write(job.digest() + REFUSED, new byte[0]);
       audit.note(who, "refused", facts);
     }
   }
@@ -273,15 +281,19 @@ public final class ApprovalFiles {
   }
 
   private void write(String name, byte[] bytes) {
+    write(directory, name, bytes);
+  }
+
+  static void write(Path directory, String name, byte[] bytes) {
     try {
       DurableFiles.createOwnerOnlyDirectories(directory);
       DurableFiles.writeOwnerOnly(directory.resolve(name), bytes);
     } catch (IOException e) {
-      throw unusable(e);
+      throw unusable(directory, e);
     }
   }
 
-  private UserErrorException unusable(IOException e) {
+  private static UserErrorException unusable(Path directory, IOException e) {
     return UserErrorException.failed(
         "%s cannot be used (%s): ask as the site's user, and check its disk"
             .formatted(directory, OneLine.of(e)),

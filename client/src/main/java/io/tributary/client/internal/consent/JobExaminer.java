@@ -1,6 +1,7 @@
 package io.tributary.client.internal.consent;
 
 import io.tributary.common.job.JobSpec;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
@@ -34,6 +35,16 @@ public interface JobExaminer {
 
   /** Why the site's file rules the job out, if it does. Reads no data. */
   Optional<String> objection(JobSpec job);
+
+  /** Why the job's first masked sum will be refused as a repeat, if that is certain already. */
+  default Optional<String> repeat(JobSpec job) {
+    return Optional.empty();
+  }
+
+  /** The labels of this site that the job lacks, with their records. */
+  default Map<String, Integer> unknownLabels(JobSpec job) {
+    return Map.of();
+  }
 
   Finding examine(String run, JobSpec job);
 

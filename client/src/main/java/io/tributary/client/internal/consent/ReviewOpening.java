@@ -168,7 +168,8 @@ public final class ReviewOpening {
                 + (leaving.withheld().isEmpty() ? "one noisy score and " : "")
                 + "the job's privacy cost here."
             : leaving.withheld().isEmpty()
-                ? ". Where the model has scores, it also sees counts or sums of labels and predictions."
+                ? ". Where the model has scores, it also sees counts or sums of labels and predictions"
+                    + (job.masksUpdates() ? "." : ", and which classes this site trains on.")
                 : ".");
   }
 

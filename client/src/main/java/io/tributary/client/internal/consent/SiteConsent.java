@@ -59,6 +59,7 @@ public final class SiteConsent {
   private final JobPolicies policies;
   private final JobExaminer examiner;
   private final ApprovalFiles approvals; // null if nobody is asked
+  private final LabelFiles labels; // null in a simulation
   private final Audit audit;
   private final Clock clock;
   private final boolean asked;
@@ -78,6 +79,7 @@ public final class SiteConsent {
     this.policies = new JobPolicies(datasets, home);
     this.examiner = examiner;
     this.approvals = datasets.hasSteward() ? new ApprovalFiles(home, audit) : null;
+    this.labels = home == null ? null : new LabelFiles(home, audit);
     this.audit = audit;
     this.clock = clock;
     this.asked =
@@ -199,6 +201,7 @@ public final class SiteConsent {
       }
       finding = examiner.examine(run.id, run.job);
       if (finding.kind() == Kind.FITS || finding.kind() == Kind.UNFIT_RECORDS) {
+        findLabels(run, finding);
         askSteward(run.job, run.digest, run.json, run.submittedBy);
       }
     } catch (UserErrorException | IllegalArgumentException | ArithmeticException e) {
@@ -209,11 +212,33 @@ public final class SiteConsent {
     found(run, finding);
   }
 
+  /** A private job leaves records with other labels out, so it fits in spite of them. */
+  private void findLabels(AnnouncedRun run, Finding finding) {
+    SitePolicy policy = datasets.policyFor(run.job);
+    try {
+      if (labels != null
+          && (needsApproval(run.digest) || Boolean.TRUE.equals(policy.sendLabels()))) {
+        labels.found(
+            run.digest.hex(),
+            run.job.name(),
+            finding.declines() || run.job.protectsRecords()
+                ? examiner.unknownLabels(run.job)
+                : Map.of(),
+            policy);
+      }
+    } catch (UserErrorException e) { // the answer to the job must not depend on the labels
+      LOG.warn("run={} the labels that it lacks are not kept: {}", run.id, e.getMessage());
+    }
+  }
+
   /** Takes what a task has shown. Returns false if the coordinator has not asked about its run. */
   public boolean found(String id, Supplier<Finding> finding) {
     AnnouncedRun run = runs.get(id);
     if (run != null) {
       found(run, finding.get());
+      if (run.finding().kind() == Kind.UNFIT_RECORDS) {
+        findLabels(run, run.finding());
+      }
     }
     return run != null;
   }
@@ -342,7 +367,11 @@ public final class SiteConsent {
     Digest digest = Digest.sha256(json);
     try {
       JobSpec job = read(digest, json);
-      Optional<String> objection = examiner.objection(job);
+      // An approved job is examined anyway, and its tasks must not wait for that again.
+      Optional<String> objection =
+          examiner
+              .objection(job)
+              .or(() -> approval(digest).agrees() ? Optional.empty() : examiner.repeat(job));
       if (objection.isPresent()) {
         return objection.map(why -> new Answer(Verdict.VERDICT_REFUSES, why));
       }

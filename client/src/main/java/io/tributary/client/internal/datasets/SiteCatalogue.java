@@ -10,20 +10,22 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.runtime.Daemons;
 import io.tributary.common.wire.v1.Catalogue;
 import io.tributary.common.wire.v1.Envelope;
+import io.tributary.common.wire.v1.JobRemark;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells a coordinator that has asked which data sets and columns this site lists, and again when
- * they change. Confined to the agent's thread; tables are read on another.
+ * Tells a coordinator that has asked which data sets and columns this site lists, with its remarks
+ * on jobs, and again when they change. Confined to the agent's thread; tables are read on another.
  */
 public final class SiteCatalogue {
   private static final Logger LOG = LoggerFactory.getLogger(SiteCatalogue.class);
@@ -39,8 +41,12 @@ public final class SiteCatalogue {
   private @Nullable Catalogue known;
   private @Nullable Consumer<Envelope> asker;
   private boolean reading;
+  private final Supplier<List<JobRemark>> remarks;
+  private List<JobRemark> told = List.of();
 
-  public SiteCatalogue(SiteDatasets datasets, Executor agentThread, Clock clock) {
+  public SiteCatalogue(
+      SiteDatasets datasets, Supplier<List<JobRemark>> remarks, Executor agentThread, Clock clock) {
+    this.remarks = remarks;
     this.listed = datasets.listed();
     this.agentThread = agentThread;
     this.files =
@@ -63,6 +69,9 @@ public final class SiteCatalogue {
   }
 
   public void lookAgain() {
+    if (asker != null && !remarks.get().equals(told)) {
+      tell();
+    }
     if (asker != null
         && !reading
         && (known == null || files.stream().anyMatch(FileChanges::changed))) {
@@ -87,7 +96,9 @@ public final class SiteCatalogue {
 
   private void tell() {
     if (asker != null && known != null) {
-      asker.accept(Envelope.newBuilder().setCatalogue(known).build());
+      told = remarks.get();
+      asker.accept(
+          Envelope.newBuilder().setCatalogue(known.toBuilder().addAllRemarks(told)).build());
     }
   }
 

@@ -30,14 +30,24 @@ import java.util.Optional;
  * @param sites all that are in every sum of the run; null if a sum may have other ones
  * @param rows null at a site without named data sets, or if they are not known
  * @param vectors see {@link #vectorsOf}; null unless the run solves a head
+ * @param seed null in the files of releases up to f0be87fc
  */
 public record SumTerms(
-    String label, String training, List<String> sites, RowSample rows, String vectors) {
+    String label, String training, List<String> sites, RowSample rows, String vectors, Long seed) {
   private static final int MAX_BYTES = 128 << 10;
 
   public static SumTerms of(TaskOrder order) {
     return of(
         order.terms().job(), order.masking() == null ? null : order.masking().members().names());
+  }
+
+  /** Of a job that has no members yet, if it gets those of an earlier run. */
+  public static SumTerms withSitesOf(SumTerms earlier, JobSpec job) {
+    return of(
+        job,
+        earlier.sites == null || !job.masksUpdates()
+            ? null
+            : earlier.sites.stream().map(SiteName::new).toList());
   }
 
   /** Of a job with these members; null without masks. */
@@ -56,7 +66,8 @@ public record SumTerms(
                 List.of(job.seed(), job.rounds(), job.model(), job.data(), job.local()))),
         fixed ? members.stream().map(SiteName::value).toList() : null,
         null,
-        Exchanges.areIn(job) && !Exchanges.areNoisy(job) ? vectorsOf(job).hex() : null);
+        Exchanges.areIn(job) && !Exchanges.areNoisy(job) ? vectorsOf(job).hex() : null,
+        job.seed());
   }
 
   /**
@@ -75,7 +86,7 @@ public record SumTerms(
   }
 
   public SumTerms on(RowSample sample) {
-    return new SumTerms(label, training, sites, sample, vectors);
+    return new SumTerms(label, training, sites, sample, vectors, seed);
   }
 
   /**

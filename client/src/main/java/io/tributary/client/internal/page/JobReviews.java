@@ -3,6 +3,7 @@ package io.tributary.client.internal.page;
 import io.tributary.client.Approvals;
 import io.tributary.client.UpdateExplanation;
 import io.tributary.client.internal.consent.ApprovalFiles;
+import io.tributary.client.internal.consent.LabelFiles;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.consent.ReviewOpening;
 import io.tributary.client.train.TaskRefusedException;
@@ -38,6 +39,7 @@ final class JobReviews {
   private static final int PURPOSE_SHOWN = 60;
 
   private final ApprovalFiles approvals;
+  private final LabelFiles labels;
   private final Function<JobSpec, UpdateExplanation> explain;
 
   /** An explanation reads the site's data, so there is one at a time. */
@@ -52,6 +54,7 @@ final class JobReviews {
    * @param explanation as {@code client explain} prints it; null if there is none, and then no
    *     approval
    * @param objection why the site would not take the job anyway; or null
+   * @param labels of this site, which the job lacks, with their records
    */
   record Review(
       Approvals.Entry job,
@@ -60,9 +63,13 @@ final class JobReviews {
       String yaml,
       Map<String, Cell> summary,
       String explanation,
-      String objection) {}
+      String objection,
+      Map<String, Integer> labels,
+      boolean labelsSent) {}
 
-  JobReviews(ApprovalFiles approvals, Function<JobSpec, UpdateExplanation> explain) {
+  JobReviews(
+      ApprovalFiles approvals, LabelFiles labels, Function<JobSpec, UpdateExplanation> explain) {
+    this.labels = labels;
     this.approvals = approvals;
     this.explain = explain;
   }
@@ -71,6 +78,10 @@ final class JobReviews {
     return List.of(
         Route.look("/v1/approvals", call -> Answer.of(200, approvals.list()), Role.STEWARD),
         Route.action("/v1/approvals/NAME/read", this::read, Role.STEWARD),
+        Route.action(
+            "/v1/approvals/NAME/send-labels",
+            call -> Answer.of(200, labels.send(call.visitor().who(), entry(call.name()))),
+            Role.STEWARD),
         Route.action("/v1/approvals/NAME/approve", call -> decide(call, true), Role.STEWARD),
         Route.action("/v1/approvals/NAME/refuse", call -> decide(call, false), Role.STEWARD));
   }
@@ -105,6 +116,8 @@ final class JobReviews {
     JobSpec job = approvals.job(entry.digest()).orElseThrow(JobReviews::unknown);
     String yaml = OneLine.ofEach(JobYaml.forReading(job));
     Map<String, String> request = ReviewOpening.request(job, entry.submittedBy());
+    Map<String, Integer> lacking = labels.show(entry.digest());
+    boolean sent = labels.sent(entry.digest()).containsAll(lacking.keySet());
     if (!reading.tryAcquire()) {
       return Answer.error(429, "the site is reading its data for another review: ask again");
     }
@@ -114,7 +127,16 @@ final class JobReviews {
     } catch (TaskRefusedException | UserErrorException e) {
       return Answer.of(
           200,
-          new Review(entry, request, List.of(), yaml, Map.of(), null, OneLine.of(e.getMessage())));
+          new Review(
+              entry,
+              request,
+              List.of(),
+              yaml,
+              Map.of(),
+              null,
+              OneLine.of(e.getMessage()),
+              lacking,
+              sent));
     } finally {
       reading.release();
     }
@@ -128,7 +150,9 @@ final class JobReviews {
             yaml,
             summary(job, leaving),
             OneLine.ofEach(leaving.text()),
-            leaving.refusal()));
+            leaving.refusal(),
+            lacking,
+            sent));
   }
 
   private static Map<String, Cell> summary(JobSpec job, UpdateExplanation leaving) {

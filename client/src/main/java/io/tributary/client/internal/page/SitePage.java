@@ -10,6 +10,7 @@ import io.tributary.client.SiteConfig;
 import io.tributary.client.UpdateExplanation;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.internal.consent.ApprovalFiles;
+import io.tributary.client.internal.consent.LabelFiles;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.consent.ReviewOpening;
 import io.tributary.client.internal.home.SiteHome;
@@ -81,7 +82,11 @@ public final class SitePage implements PageServer.Subject {
       Supplier<Instant> certificateEnd,
       Audit audit,
       Function<JobSpec, UpdateExplanation> explain) {
-    this.reviews = new JobReviews(new ApprovalFiles(config.homePath(), audit), explain);
+    this.reviews =
+        new JobReviews(
+            new ApprovalFiles(config.homePath(), audit),
+            new LabelFiles(config.homePath(), audit),
+            explain);
     this.audit = audit;
     this.config = config;
     this.datasets = SiteDatasets.of(config);

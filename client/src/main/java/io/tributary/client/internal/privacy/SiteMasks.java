@@ -134,6 +134,11 @@ public final class SiteMasks {
         runs.remove(id);
         MaskFile.create(path(id), ports.secrets());
         crash.reached(CrashMoment.KEY_MADE);
+        if (order.id().round() > 0 && job.privacy().members() == null) {
+          LOG.warn(
+              "run={} this site came after secure aggregation had fixed the job's sites, so it only validates. A later job can train on its data",
+              id);
+        }
       }
       Run run = find(id).orElseThrow();
       run.rounds = RoundProgram.of(job).maxSequence();
@@ -174,8 +179,7 @@ public final class SiteMasks {
     Optional<CommitteeMember> own = members.row(setup.site());
     require(
         own.isPresent() || job.privacy().members() != null,
-        "this site is no member, and the job names none: a job that sites join later must state"
-            + " privacy.members");
+        "this site is no member: it came after secure aggregation had fixed the job's sites. A job that sites join later must state privacy.members");
     require(
         own.isPresent() || !Members.hasOneSet(job), "only its three members take part in this job");
     require(

@@ -7,6 +7,7 @@ import io.tributary.client.internal.home.ModelDownload;
 import io.tributary.client.internal.home.Outbox;
 import io.tributary.client.internal.home.RowSample;
 import io.tributary.client.internal.home.StoredResults;
+import io.tributary.client.internal.home.SumTerms;
 import io.tributary.client.internal.home.WorkDirectory;
 import io.tributary.client.internal.log.LogFollower;
 import io.tributary.client.internal.log.ReceiptStore;
@@ -30,6 +31,7 @@ import io.tributary.common.wire.v1.SignedStatement;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -152,9 +154,9 @@ public interface ClientStorage {
 
   /**
    * The models from which other runs have published a masked round with this site's update, and
-   * those runs; without the runs that this order {@code SumTerms.mayFollow}.
+   * those runs; without the runs that a job may follow.
    */
-  default Map<Digest, String> maskedBases(TaskOrder order, Supplier<RowSample> rows)
+  default Map<Digest, String> maskedBases(Predicate<String> isOwnRun, Predicate<SumTerms> mayFollow)
       throws IOException {
     return Map.of();
   }

@@ -54,6 +54,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -331,18 +332,18 @@ public final class HomeStorage implements ClientStorage {
   }
 
   @Override
-  public Map<Digest, String> maskedBases(TaskOrder order, Supplier<RowSample> rows)
+  public Map<Digest, String> maskedBases(Predicate<String> isOwnRun, Predicate<SumTerms> mayFollow)
       throws IOException {
     Map<Digest, String> all = new HashMap<>();
     for (Path file : SiteHome.newestFirst(home.log(), "*" + LogFile.SUFFIX)) {
-      if (!file.equals(SiteLog.fileOf(home.log(), order.id().runId()))) {
+      if (!isOwnRun.test(runOf(file))) {
         if (!scans.containsKey(file) || scans.get(file).bytes() < Files.size(file)) {
           scans.put(file, scan(file));
         }
         Map<Digest, String> bases = scans.get(file).maskedBases();
         Optional<SumTerms> earlier =
             bases.values().stream().findAny().map(home::sumTerms).flatMap(SumTerms::read);
-        if (earlier.isEmpty() || !SumTerms.of(order).on(rows.get()).mayFollow(earlier.get())) {
+        if (earlier.isEmpty() || !mayFollow.test(earlier.get())) {
           all.putAll(bases);
           earlier
               .map(SumTerms::vectors)
@@ -357,8 +358,7 @@ public final class HomeStorage implements ClientStorage {
   private Scan scan(Path file) throws IOException {
     long[] bytes = {Files.size(file)};
     Map<Digest, String> bases = new HashMap<>();
-    String name = file.getFileName().toString();
-    String run = name.substring(0, name.length() - LogFile.SUFFIX.length());
+    String run = runOf(file);
     try {
       String own = receipts.pseudonym(run).orElse("");
       LogFile.read(
@@ -376,5 +376,10 @@ public final class HomeStorage implements ClientStorage {
       LOG.warn("run={} not all of its masked rounds can be found: {}", run, e.getMessage());
     }
     return new Scan(bytes[0], bases);
+  }
+
+  private static String runOf(Path log) {
+    String name = log.getFileName().toString();
+    return name.substring(0, name.length() - LogFile.SUFFIX.length());
   }
 }

@@ -175,7 +175,13 @@ public final class ClientTasks {
     this.admission = admission;
     this.training =
         new ClientTraining(
-            setup.site(), trainer, storage, crash, admission.datasets(), admission.history());
+            setup.site(),
+            trainer,
+            storage,
+            crash,
+            admission.datasets(),
+            admission.history(),
+            admission.classes);
     this.masks =
         ports
             .masks()

@@ -6,9 +6,7 @@ import io.tributary.client.internal.analysis.OpenAnalyses;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.home.ModelDownload;
 import io.tributary.client.internal.home.Outbox;
-import io.tributary.client.internal.home.RowSample;
 import io.tributary.client.internal.home.StoredResults;
-import io.tributary.client.internal.home.SumTerms;
 import io.tributary.client.internal.storage.ClientStorage;
 import io.tributary.client.internal.terms.MetricNames;
 import io.tributary.client.internal.terms.ReadyUpdate;
@@ -53,7 +51,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalDouble;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.stream.LongStream;
 import org.slf4j.Logger;
@@ -73,8 +70,6 @@ import org.slf4j.LoggerFactory;
 public final class ClientTraining {
   private static final Logger LOG = LoggerFactory.getLogger(ClientTraining.class);
 
-  private static final int MAX_SAMPLES = 16;
-
   private final SiteName site;
   private final LocalTrainer trainer;
   private final ClientStorage storage;
@@ -82,7 +77,8 @@ public final class ClientTraining {
   private final SiteDatasets datasets;
   private final NoisyAnswers noisy;
   final OpenAnalyses analyses;
-  private final Map<String, RowSample> samples = new ConcurrentHashMap<>(); // by run
+  private final SiteClasses classes;
+  private final MaskedRepeats repeats;
 
   public ClientTraining(
       SiteName site,
@@ -90,13 +86,16 @@ public final class ClientTraining {
       ClientStorage storage,
       CrashPoint crash,
       SiteDatasets datasets,
-      AnalysisHistory history) {
+      AnalysisHistory history,
+      SiteClasses classes) {
+    this.classes = classes;
     this.datasets = datasets;
     this.analyses = new OpenAnalyses(trainer, datasets, storage::freeze, history);
     this.site = site;
     this.trainer = trainer;
     this.storage = storage;
     this.crash = crash;
+    this.repeats = new MaskedRepeats(storage, datasets);
     this.noisy = new NoisyAnswers(site, storage, crash);
   }
 
@@ -137,7 +136,7 @@ public final class ClientTraining {
       throws IOException {
     boolean guardsRepeats = payload != Payload.ANALYSIS_SUMS; // analyses have their own history
     if (guardsRepeats && order.masking() != null) {
-      storage.keepSumTerms(order, () -> rows(order));
+      storage.keepSumTerms(order, () -> repeats.rows(order));
     }
     // Noise is never the same twice, so a noisy answer is computed and charged once.
     Optional<ReadyUpdate> stored =
@@ -147,7 +146,7 @@ public final class ClientTraining {
     }
     float[] weights = weights(model);
     if (guardsRepeats && !payload.hasNoise()) {
-      requireNoRepeat(order, weights);
+      repeats.requireNone(order, () -> digest(weights));
     }
     if (payload == Payload.UPDATE) {
       keepScaling(order);
@@ -289,44 +288,6 @@ public final class ClientTraining {
     return new Answer(order, out -> writeSummed(order, masks, values, out), Map.of(), null);
   }
 
-  /** Null unless the site has data sets to tell apart. */
-  private RowSample rows(TaskOrder order) {
-    if (samples.size() > MAX_SAMPLES) {
-      samples.clear();
-    }
-    JobSpec job = order.terms().job();
-    return datasets
-        .sourceFor(job)
-        .filter(any -> datasets.hasNamed())
-        .map(
-            source ->
-                samples.computeIfAbsent(order.id().runId(), run -> RowSample.read(source, job)))
-        .orElse(null);
-  }
-
-  /** Two sums of the same updates, one without some site, give that site's update. */
-  private void requireNoRepeat(TaskOrder order, float[] weights) throws IOException {
-    Map<Digest, String> used =
-        datasets.policyFor(order.terms().job()).repeatMasked()
-            ? Map.of()
-            : storage.maskedBases(order, () -> rows(order));
-    String encoded =
-        order.stage().isExchange() ? used.get(SumTerms.vectorsOf(order.terms().job())) : null;
-    if (encoded != null) {
-      throw new TaskRefusedException(
-          "this site's vectors from this very model and seed are in a masked sum of run %s, and a repeat could betray them: state another seed, add noise, or let the site set policy.repeat-masked. See Repeats in docs/reference/privacy.md"
-              .formatted(encoded),
-          Outlook.LASTING.cause(null));
-    }
-    String run = used.isEmpty() ? null : used.get(digest(weights));
-    if (run != null) {
-      throw new TaskRefusedException(
-          "this site's update from this very model is in a masked sum of run %s, and a repeat could betray it: start from other weights (`job clone %s --from-head`), add noise, or let the site set policy.repeat-masked. See Repeats in docs/reference/privacy.md"
-              .formatted(run, run.substring(0, run.lastIndexOf('.'))),
-          Outlook.LASTING.cause(null));
-    }
-  }
-
   private static Digest digest(float[] weights) {
     return Digest.of(FloatFile.sha256(weights));
   }
@@ -443,7 +404,8 @@ public final class ClientTraining {
         results.isEmpty()
             ? evaluated(task, control)
             : results.get().evaluation(order, digest(weights), () -> evaluated(task, control)),
-        null);
+        null,
+        classes.toReport(job, datasets.policyFor(job), trainer));
   }
 
   private LocalEvaluation evaluated(EvaluationTask task, TaskControl control) {

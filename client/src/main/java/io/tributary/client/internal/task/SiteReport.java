@@ -1,18 +1,27 @@
 package io.tributary.client.internal.task;
 
+import com.google.protobuf.ByteString;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.wire.ClientMessages;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.v1.Envelope;
+import io.tributary.common.wire.v1.EvaluationReport;
 import io.tributary.common.wire.v1.PrivateReport;
+import java.util.BitSet;
+import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /** A site's answer to a task of evaluation. */
 @NullMarked
-public record SiteReport(LocalEvaluation evaluation, @Nullable PrivateReport privacy) {
+public record SiteReport(
+    LocalEvaluation evaluation, @Nullable PrivateReport privacy, Optional<BitSet> trainingClasses) {
+  SiteReport(LocalEvaluation evaluation, @Nullable PrivateReport privacy) {
+    this(evaluation, privacy, Optional.empty());
+  }
+
   Envelope message(TaskId task) {
     if (evaluation.statistics() != null) {
       return ClientMessages.statistics(task, ConfigReader.toCanonicalJson(evaluation.statistics()));
@@ -26,10 +35,10 @@ public record SiteReport(LocalEvaluation evaluation, @Nullable PrivateReport pri
             answers.counts(),
             answers.sums(),
             answers.ranks());
-    return privacy == null
-        ? plain
-        : plain.toBuilder()
-            .setEvaluationReport(plain.getEvaluationReport().toBuilder().setPrivacy(privacy))
-            .build();
+    EvaluationReport.Builder report = plain.getEvaluationReport().toBuilder();
+    Optional.ofNullable(privacy).ifPresent(report::setPrivacy);
+    trainingClasses.ifPresent(
+        bits -> report.setTrainingClasses(ByteString.copyFrom(bits.toByteArray())));
+    return plain.toBuilder().setEvaluationReport(report).build();
   }
 }

@@ -89,6 +89,7 @@ public final class TaskAdmission implements JobExaminer {
   private final Function<JobSpec, Optional<SiteData>> data;
   private final Map<String, Long> examinedMillis = RecentKeys.map(); // first, by run
 
+  final SiteClasses classes;
   private final ClientStorage storage;
   private final AnalysisHistory history;
   private final SpendAccount account;
@@ -114,6 +115,7 @@ public final class TaskAdmission implements JobExaminer {
     this.trainer = trainer;
     this.memoryNeed = memoryNeed;
     this.data = data;
+    this.classes = new SiteClasses(data);
     this.storage = storage;
     this.account = storage.account(setup.site());
   }
@@ -374,6 +376,16 @@ public final class TaskAdmission implements JobExaminer {
         .or(() -> PolicyChecks.objectionToModel(datasets.policyFor(job), job));
   }
 
+  @Override
+  public Map<String, Integer> unknownLabels(JobSpec job) {
+    return classes.unknown(job);
+  }
+
+  @Override
+  public Optional<String> repeat(JobSpec job) {
+    return new MaskedRepeats(storage, datasets).foreseen(job);
+  }
+
   /**
    * A run that has begun may keep its rows, so only its tasks can show that they no longer serve.
    */
@@ -487,6 +499,7 @@ public final class TaskAdmission implements JobExaminer {
   private Checked checked(String run, JobSpec job, boolean reloads) {
     try {
       objection(job).ifPresent(TaskAdmission::refuseFor);
+      repeat(job).ifPresent(TaskAdmission::refuseFor);
       requireRoom(job);
       if (reloads) {
         reload(job);

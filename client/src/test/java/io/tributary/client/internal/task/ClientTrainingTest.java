@@ -35,6 +35,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 final class ClientTrainingTest {
@@ -85,7 +86,8 @@ final class ClientTrainingTest {
         memory,
         CrashPoint.NONE,
         SiteDatasets.single(SitePolicy.DEFAULT),
-        AnalysisHistory.NONE);
+        AnalysisHistory.NONE,
+        new SiteClasses(any -> Optional.empty()));
   }
 
   private static byte[] model() {

@@ -70,6 +70,7 @@ import java.util.function.Function;
  * GET  /v1/jobs/NAME/spec      the job itself, as canonical JSON; /yaml: as the text of a file
  * GET  /v1/jobs/NAME/fallbacks  the job with its fallbacks, as a {@link Submission}
  * GET  /v1/jobs/NAME/stated     its stated keys as YAML, and as a {@link StatedJob}
+ * GET  /v1/jobs/NAME/drafts     its {@link JobDrafts}
  * POST /v1/choice               the job or fallback that the sites' releases allow now
  * GET  /v1/jobs/NAME/history   the {@link HistoryFile} of its model
  * GET  /v1/jobs/NAME/rounds/N   some records from the N-th on; none after the last
@@ -140,6 +141,7 @@ final class AdminApi {
         Route.look("/v1/jobs/NAME/spec", call -> spec(call, TaskJobs::withBothKeys), all),
         Route.look("/v1/jobs/NAME/yaml", call -> spec(call, ConfigReader::toYaml), all),
         Route.look("/v1/jobs/NAME/fallbacks", call -> fallbacks(call.name()), operator),
+        Route.look("/v1/jobs/NAME/drafts", call -> drafts(views().named(call.name())), operator),
         Route.look("/v1/jobs/NAME/stated", call -> spec(call, this::stated), all),
         Route.look("/v1/jobs/NAME/tensors", call -> spec(call, AdminApi::tensors), watchers),
         Route.look("/v1/jobs/NAME/rounds/N", call -> rounds(call.name(), call.number()), watchers),
@@ -248,6 +250,10 @@ final class AdminApi {
         .map(
             stated -> Map.of("yaml", ConfigReader.toYaml(stated.keys()), "stated", stated.toJson()))
         .orElse(Map.of());
+  }
+
+  private Answer drafts(JobRow job) {
+    return Answer.of(200, new JobDrafts(books, job).of(views().of(job)));
   }
 
   private Answer history(String job) {

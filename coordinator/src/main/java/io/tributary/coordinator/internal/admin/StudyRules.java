@@ -80,6 +80,7 @@ final class StudyRules {
         "GET /v1/jobs/NAME/yaml",
         "GET /v1/jobs/NAME/fallbacks",
         "GET /v1/jobs/NAME/stated",
+        "GET /v1/jobs/NAME/drafts",
         "GET /v1/jobs/NAME/tensors",
         "GET /v1/jobs/NAME/rounds/N",
         "GET /v1/jobs/NAME/history",

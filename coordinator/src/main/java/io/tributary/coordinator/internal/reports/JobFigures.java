@@ -28,6 +28,7 @@ import io.tributary.coordinator.internal.views.ScoredSites;
 import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.coordinator.internal.views.SiteShares;
 import io.tributary.coordinator.job.BestRound;
+import io.tributary.coordinator.job.DataCoverage;
 import io.tributary.coordinator.job.JobMasks;
 import io.tributary.coordinator.job.PrivateResults;
 import io.tributary.coordinator.job.RoundRecord;
@@ -126,6 +127,10 @@ public final class JobFigures {
         scores.map(of -> withInterval(of.auc(), of.aucInterval())).orElse(null),
         "RMSE",
         scores.map(Scores::rmse).map(JobFigures::large).orElse(null),
+        "the scores cover",
+        kept.flatMap(record -> ClassFigures.coverage(job, record))
+            .map(text -> Cell.of(text, Look.WARN))
+            .orElse(null),
         "validated on",
         kept.map(RoundRecord::heldOut)
             .filter(score -> score.loss() != null && !score.sites().isEmpty())
@@ -200,7 +205,13 @@ public final class JobFigures {
   }
 
   public static List<Section> notes(List<String> notes) {
-    return notes.isEmpty() ? List.of() : List.of(new Sheet.Prose("Notes", Look.PLAIN, notes));
+    return notes.isEmpty()
+        ? List.of()
+        : List.of(
+            new Sheet.Prose(
+                "Notes",
+                notes.stream().anyMatch(DataCoverage::isWarning) ? Look.WARN : Look.PLAIN,
+                notes));
   }
 
   static List<Section> calibration(Optional<RoundRecord> kept) {

@@ -159,9 +159,10 @@ public final class JobReport {
     if (row.state() == JobState.COMPLETED) {
       sections.addAll(0, figures.warnings(history));
     }
+    sections.addAll(ClassFigures.table(job, kept, history));
     sections.addAll(JobFigures.calibration(kept));
     JobViews views = new JobViews(ledger, home, JobRow::shownState);
-    sections.addAll(JobFigures.notes(views.notesWithCheckpoint(row, () -> history)));
+    sections.addAll(0, JobFigures.notes(views.notesWithCheckpoint(row, () -> history)));
     sections.addAll(JobFigures.contributors(job, views.contributors(row, history)));
     sections.add(0, new Sheet.Head(job.name(), state(figures), List.of(), results));
     sections.addAll(ModelFacts.of(new JobHistories(ledger, home), row));

@@ -108,13 +108,16 @@ public record JobScore(
                     JobFigures.score(record),
                     ShownLoss.of(job, record),
                     job.protectsRecords(),
-                    caveat(record.heldOut().scores())));
+                    caveat(job, record)));
   }
 
   /** With a rare class, a useless model has a high accuracy. */
-  private static @Nullable String caveat(@Nullable Scores scores) {
+  private static @Nullable String caveat(JobSpec job, RoundRecord record) {
+    Scores scores = record.heldOut().scores();
     String verdict = scores == null ? null : scores.againstMajority();
-    return verdict != null && verdict.startsWith("no ") ? "no better than the majority" : null;
+    return verdict != null && verdict.startsWith("no ")
+        ? "no better than the majority"
+        : ClassFigures.coverage(job, record).orElse(null);
   }
 
   private static <T> Stream<T> backwards(List<T> list) {

@@ -5,6 +5,7 @@ import io.tributary.common.page.Sheet;
 import io.tributary.common.time.Durations;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.scheduling.Membership;
+import io.tributary.coordinator.internal.scheduling.NeededSites;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.JobStatus;
 import java.util.ArrayList;
@@ -28,6 +29,11 @@ final class JobWaits {
 
   static boolean lacksSites(JobView view) {
     return Boolean.TRUE.equals(view.waitsForSites());
+  }
+
+  /** Whether the job has its quorum, and waits for further sites. */
+  static boolean mayGoOn(JobView view) {
+    return Objects.toString(view.reason(), "").endsWith(NeededSites.advice(view.job()));
   }
 
   /** The one cause that holds a job up, and what would help. Empty if there is none. */
@@ -104,7 +110,9 @@ final class JobWaits {
     List<String> paragraphs = new ArrayList<>();
     paragraphs.add(cause.startsWith("waits") ? "The job " + cause + "." : cause);
     paragraphs.addAll(missing(view, cause));
-    paragraphs.add(outlook(status));
+    if (!mayGoOn(view)) {
+      paragraphs.add(outlook(status));
+    }
     return paragraphs;
   }
 

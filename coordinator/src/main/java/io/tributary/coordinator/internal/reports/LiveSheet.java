@@ -58,6 +58,7 @@ public final class LiveSheet {
   // The plots on the page, and the newest round in them.
   private List<Section> curves;
   private List<Section> calibration;
+  private List<Section> byClass;
   private int plottedRound = -1;
 
   public LiveSheet(Ledger ledger, String name, X509Certificate root) {
@@ -120,12 +121,14 @@ public final class LiveSheet {
     if (!plotsMayLag(view)) {
       curves = history.isEmpty() ? List.of() : drawn;
       calibration = JobFigures.calibration(kept(view));
+      byClass = ClassFigures.table(job, kept(view), history);
       plottedRound = history.isEmpty() ? -1 : history.get(history.size() - 1).round();
     }
 
     curves.stream().limit(1).forEach(sections::add);
     sections.add(sites(view, status, all, words)); // the page puts the downloads before it
     sections.addAll(JobFigures.contributors(job, details.contributors()));
+    sections.addAll(byClass);
     curves.stream().skip(1).forEach(sections::add);
     sections.addAll(calibration);
     sections.addAll(List.of(rounds, settings, log.advance(view.round()), yaml));
@@ -150,13 +153,7 @@ public final class LiveSheet {
   private Section head(JobView view, JobStatus status, boolean explainedBelow) {
     ShownState state = JobViews.state(view);
     boolean running = state == ShownState.RUNNING;
-    List<String> verbs =
-        switch (state) {
-          case RUNNING, WAITING, QUEUED, PAUSING -> List.of("pause", "stop", "clone");
-          case PAUSED -> List.of("resume", "stop", "clone");
-          case FAILED -> JobWaits.lacksSites(view) ? List.of("resume", "clone") : List.of("clone");
-          default -> List.of("clone");
-        };
+
     Map<String, Cell> facts = figures.results(view, kept(view));
     if (running) {
       facts.putAll(
@@ -172,8 +169,31 @@ public final class LiveSheet {
         job.name(),
         figures.state(
             state, running ? status.round() : view.round(), explainedBelow ? null : view.reason()),
-        verbs,
+        verbs(view),
         facts);
+  }
+
+  private List<String> verbs(JobView view) {
+    return switch (JobViews.state(view)) {
+      case RUNNING, WAITING, QUEUED, PAUSING ->
+          JobWaits.mayGoOn(view)
+              ? List.of("go-on", "pause", "stop", "clone")
+              : List.of("pause", "stop", "clone");
+      case PAUSED -> List.of("resume", "stop", "clone");
+      case FAILED ->
+          JobWaits.lacksSites(view) ? List.of("resume", "clone", "delete") : verbsAfterEnd(view);
+      case COMPLETED, STOPPED -> verbsAfterEnd(view);
+      default -> List.of("clone");
+    };
+  }
+
+  private List<String> verbsAfterEnd(JobView view) {
+    if (JobResults.isDeleted(view)) {
+      return List.of("clone");
+    }
+    return view.modelDigest() != null && job.analysis() == null && job.rounds() > 0
+        ? List.of("continue", "clone", "delete")
+        : List.of("clone", "delete");
   }
 
   private Section sites(

@@ -23,6 +23,7 @@ import io.tributary.coordinator.CoordinatorCore;
 import io.tributary.coordinator.internal.sites.BaseSender;
 import io.tributary.coordinator.internal.sites.ConnectedSites;
 import io.tributary.coordinator.internal.sites.SiteVersion;
+import io.tributary.coordinator.job.Hold;
 import io.tributary.coordinator.job.JobMasks;
 import io.tributary.coordinator.job.JobRunner;
 import io.tributary.coordinator.job.ModelReference;
@@ -37,6 +38,7 @@ import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.ModelRow;
 import io.tributary.coordinator.ledger.TaskRow;
 import io.tributary.coordinator.store.SpoolUploadStore;
+import io.tributary.coordinator.store.StoredFallbacks;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -91,10 +93,11 @@ final class ActiveJobs {
 
     private Job(
         JobRow row,
-        Set<String> openKeys,
-        List<String> statedTimes,
+        StoredFallbacks stored,
         JobStores.Stores stores,
         Consumer<RoundRecord> journal) {
+      Set<String> openKeys = stored.of(row).openKeys();
+      List<String> statedTimes = stored.statedTimes(row);
       this.row = row;
       this.uploads = stores.uploads();
       this.runner =
@@ -130,7 +133,14 @@ final class ActiveJobs {
               row,
               openKeys,
               statedTimes,
-              !ledger.records(row.runId()).isEmpty(),
+              new NeededSites(
+                  row,
+                  stored.stated(row),
+                  openKeys,
+                  membership,
+                  ports.timer(),
+                  ports.clock(),
+                  this::lookAgain),
               runner,
               answers,
               membership,
@@ -181,6 +191,11 @@ final class ActiveJobs {
         changed = true;
         leasesChanged();
       }
+    }
+
+    @Override
+    public boolean holds(Hold hold) {
+      return watched && wait.holds(hold);
     }
 
     @Override
@@ -391,14 +406,10 @@ final class ActiveJobs {
    * own.
    */
   Job add(
-      JobRow row,
-      Set<String> openKeys,
-      List<String> statedTimes,
-      JobStores.Stores stores,
-      Consumer<RoundRecord> journal) {
+      JobRow row, StoredFallbacks stored, JobStores.Stores stores, Consumer<RoundRecord> journal) {
     membership.refresh();
     membership.refreshExpiries();
-    Job job = new Job(row, openKeys, statedTimes, stores, journal);
+    Job job = new Job(row, stored, stores, journal);
     byId.put(job.runId(), job);
     spools.put(job.runId(), job.uploads());
     leases.join(job.runId());
@@ -589,7 +600,7 @@ final class ActiveJobs {
     find(row.runId())
         .ifPresent(
             job -> {
-              job.wait.startWithoutStewards();
+              job.wait.goOnWithoutOthers();
               job.changed = true;
             });
     find(row.runId())

@@ -15,6 +15,7 @@ import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.LedgerException;
 import io.tributary.coordinator.store.CoordinatorHome;
+import io.tributary.coordinator.store.StoredRemarks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,9 +46,13 @@ final class KeptModels {
     }
   }
 
-  private static boolean hasCurrentHistory(ModelDirectory models) {
+  private boolean hasCurrentHistory(ModelDirectory models) {
     try {
       return HistoryFile.read(models.path().resolve(HistoryFile.NAME))
+          .filter(
+              file ->
+                  file.history().jobs().stream()
+                      .allMatch(job -> new StoredRemarks(home).of(job.run()).isEmpty()))
           .map(HistoryFile::weights)
           .filter(models::describes)
           .isPresent();

@@ -84,6 +84,7 @@ public final class ServedJobs implements Jobs {
   private final ActiveJobs active;
   private final JobStores stores;
   private final KeptModels kept;
+  final SiteRemarks remarks;
   private final UnconfirmedJobs unconfirmed;
   private final JobStatuses statuses;
   private final SharedDefaults defaults;
@@ -117,6 +118,7 @@ public final class ServedJobs implements Jobs {
     this.sites = sites;
     this.closed = closed;
     this.kept = new KeptModels(home, ledger);
+    this.remarks = new SiteRemarks(home, ledger, () -> audit, ports.clock());
     this.unconfirmed = new UnconfirmedJobs(home, ledger);
     this.views = new JobViews(ledger, home, states(asked));
     BaseSender bases = new BaseSender(home, limits, ports, sites);
@@ -448,12 +450,7 @@ public final class ServedJobs implements Jobs {
   private Job assemble(JobRow row) {
     StoredFallbacks stored = new StoredFallbacks(home);
     try {
-      return active.add(
-          row,
-          stored.of(row).openKeys(),
-          stored.statedTimes(row),
-          stores.open(row),
-          stores.journal(row));
+      return active.add(row, stored, stores.open(row), stores.journal(row));
     } catch (IOException e) {
       throw failed(
           ("the coordinator cannot use %s (%s); nothing is lost: put that right and start it again,"

@@ -2,12 +2,12 @@ package io.tributary.coordinator.internal.scheduling;
 
 import io.tributary.common.audit.Audit;
 import io.tributary.common.base.Submission;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.time.Durations;
 import io.tributary.common.time.Timeout;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.TaskId;
+import io.tributary.coordinator.job.Hold;
 import io.tributary.coordinator.job.JobRunner;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.Timer;
@@ -61,9 +61,9 @@ final class SiteWait {
   private final Map<TaskId.Kind, Long> delayToldAtMillis = new EnumMap<>(TaskId.Kind.class);
   private Attendance attendance = new Attendance(new TreeMap<>(), 0, false);
   private final boolean takesAllSites;
-  private final Countdown lateAnswers;
-  private boolean mayAwaitStewards;
-  private boolean awaitsStewards;
+  private final NeededSites needed;
+  private @Nullable Hold hold;
+  private Optional<String> heldFor = Optional.empty();
   private boolean lacksSites;
   private boolean stepsAside;
   private final Set<SiteName> told = new HashSet<>(); // named since the job began to wait
@@ -75,7 +75,7 @@ final class SiteWait {
       JobRow job,
       Set<String> openKeys,
       List<String> statedTimes,
-      boolean hasBegun,
+      NeededSites needed,
       JobRunner runner,
       JobAnswers answers,
       Membership membership,
@@ -86,9 +86,7 @@ final class SiteWait {
     this.statedTimes = statedTimes;
     this.runner = runner;
     this.takesAllSites = openKeys.contains(Submission.COHORT);
-    this.mayAwaitStewards =
-        !hasBegun && openKeys.contains(Submission.QUORUM) && Exchanges.areIn(job.spec());
-    this.lateAnswers = new Countdown(timer, lookAgain);
+    this.needed = needed;
     this.answers = answers;
     this.membership = membership;
     this.timer = timer;
@@ -123,8 +121,8 @@ final class SiteWait {
     lacksSites = outlook != Outlook.RUNS;
     boolean postponed = attendance.count(Kind.POSTPONED) > 0;
     notice.runWhile(lacksSites, NOTICE_MILLIS);
-    awaitStewards(postponed);
-    stepsAside = awaitsStewards || (lacksSites && (postponed || notice.isOver()));
+    lookAtHold();
+    stepsAside = heldFor.isPresent() || (lacksSites && (postponed || notice.isOver()));
     if (outlook == Outlook.WAITS && notice.isOver()) {
       tellOperator();
     } else {
@@ -153,20 +151,48 @@ final class SiteWait {
     }
   }
 
-  /**
-   * A solve keeps the sites that it began with, and may be over in seconds. So a job with a solved
-   * head and no quorum of its own gives postponed sites {@code round.start-wait-millis}, from when
-   * its quorum is there.
-   */
-  private void awaitStewards(boolean postponed) {
-    mayAwaitStewards &= !lateAnswers.isOver() && !runner.hasOfferedTasks();
-    awaitsStewards = mayAwaitStewards && postponed;
-    runner.holdStart(awaitsStewards);
-    lateAnswers.runWhile(awaitsStewards && !lacksSites, job.spec().round().startWaitMillis());
+  /** Whether the job must wait for further sites. Called from within its step. */
+  boolean holds(Hold point) {
+    if (!needed.mayWait()) {
+      return false;
+    }
+    Attendance now = answers.attendance(runner.need(), false);
+    boolean holds = needed.cause(point, now, answers).isPresent() || needed.hasNewcomer(point, now);
+    hold = holds ? point : null;
+    return holds;
   }
 
-  void startWithoutStewards() {
-    mayAwaitStewards = false;
+  private void lookAtHold() {
+    needed.observe(attendance);
+    int ready = attendance.count(Kind.READY) + attendance.count(Kind.ASKED);
+    runner.expectAtMost(ready);
+    if (hold == null) {
+      return;
+    }
+    heldFor =
+        needed.hasNewcomer(hold, attendance)
+            ? Optional.empty()
+            : needed.cause(hold, attendance, answers);
+    if (heldFor.isEmpty()) {
+      hold = null;
+      needed.released(attendance);
+      runner.release(attendance.count(Kind.READY));
+    } else if (!lacksSites
+        && attendance.count(Kind.ASKED) == 0
+        && toldAtMillis.putIfAbsent(heldFor.get(), timer.nowMillis()) == null) {
+      LOG.warn("job={} {}", job.name(), heldFor.get());
+      audit.get().event("waits", job.name(), "Job " + job.name() + " " + heldFor.get());
+    }
+  }
+
+  /**
+   * Without a quorum, resuming only asks the sites again, and the job will still wait for those
+   * that it needs.
+   */
+  void goOnWithoutOthers() {
+    if (!lacksSites) {
+      needed.waive();
+    }
   }
 
   /**
@@ -273,7 +299,7 @@ final class SiteWait {
 
   /** Whether the job's own timeouts must not run. Those of open tasks always do. */
   boolean stopsClock() {
-    return (lacksSites || awaitsStewards)
+    return (lacksSites || heldFor.isPresent())
         && runner.onlyWaits()
         && (!runner.isOpening() || (waitsForEver() && job.spec().round().openingMillis() == null));
   }
@@ -286,10 +312,8 @@ final class SiteWait {
               ? attendance.failure()
               : "waits for " + attendance.awaited());
     }
-    if (awaitsStewards) {
-      return Optional.of(
-          "waits for %s. It starts without them after round.start-wait-millis, or on `tributary job resume %s`"
-              .formatted(attendance.awaited(), job.name()));
+    if (heldFor.isPresent()) {
+      return heldFor;
     }
     return runner.isGatheringCohort()
             && attendance.count(Kind.AWAY) > 0
@@ -326,7 +350,8 @@ final class SiteWait {
   }
 
   void close() {
-    List.of(notice, lateAnswers, lastAnswers, ownWait, stewardWait, cohortWait, repeat)
+    needed.close();
+    List.of(notice, lastAnswers, ownWait, stewardWait, cohortWait, repeat)
         .forEach(Countdown::reset);
   }
 }

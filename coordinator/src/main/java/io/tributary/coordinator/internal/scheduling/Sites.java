@@ -87,6 +87,7 @@ public final class Sites {
   private final ConnectedSites connected;
   private final ActiveJobs jobs;
   private final SharedDefaults defaults;
+  private final SiteRemarks remarks;
   private final Function<String, Path> models;
   private final ClosedJobs closed;
   private final EjectedSites ejected;
@@ -108,6 +109,7 @@ public final class Sites {
     this.connected = connected;
     this.jobs = jobs.active();
     this.defaults = jobs.defaults();
+    this.remarks = jobs.remarks;
     this.models = jobs::models;
     this.closed = closed;
     this.ejected = ejected;
@@ -501,7 +503,8 @@ public final class Sites {
       } else if (message.hasConsent()) {
         jobs.answered(site, message.getConsent());
       } else if (message.hasCatalogue()) {
-        catalogues.put(site, message.getCatalogue());
+        catalogues.put(site, message.getCatalogue().toBuilder().clearRemarks().build());
+        remarks.heard(site, message.getCatalogue().getRemarksList());
       } else if (message.hasCheckAnswer()) {
         checked(site, message.getCheckAnswer());
       } else if (message.hasModelRequest()) {

@@ -13,6 +13,7 @@ import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.store.HomeLedger;
 import io.tributary.coordinator.store.StoredFallbacks;
+import io.tributary.coordinator.store.StoredRemarks;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -65,6 +66,11 @@ public final class HomeJobs implements JobReader {
   public Map<String, Object> history(String name) {
     JobRow job = see(views -> views.named(name));
     return HomeLedger.read(home, ledger -> new JobHistories(ledger, home).fields(job));
+  }
+
+  @Override
+  public List<String> sentLabels(String name) {
+    return see(views -> new StoredRemarks(home).labels(views.named(name).runId()));
   }
 
   private <T> T see(Function<JobViews, T> question) {

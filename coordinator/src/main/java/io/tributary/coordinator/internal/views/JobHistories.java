@@ -1,7 +1,6 @@
 package io.tributary.coordinator.internal.views;
 
 import io.tributary.common.config.Kinds;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.history.DpSgd;
 import io.tributary.common.history.Histories;
 import io.tributary.common.history.HistoryFile;
@@ -12,15 +11,14 @@ import io.tributary.common.job.Scores;
 import io.tributary.common.model.BaseModel;
 import io.tributary.coordinator.job.JobRounds;
 import io.tributary.coordinator.job.RoundRecord;
-import io.tributary.coordinator.job.SiteRounds;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.Ledger;
-import io.tributary.coordinator.ledger.ModelRow;
-import io.tributary.coordinator.ledger.UploadRow;
 import io.tributary.coordinator.store.ImportedModels;
 import io.tributary.coordinator.store.StoredHistories;
+import io.tributary.coordinator.store.StoredRemarks;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -29,11 +27,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Puts the history of a job's model together, from the ledger and the home. For any thread. */
@@ -66,7 +61,7 @@ public final class JobHistories {
   /** Returns the history of one of a job's checkpoints; the digest is null before its first. */
   public ModelHistory at(JobRow job, @Nullable String digest) {
     return ModelHistory.trains(job.spec())
-        ? startOf(job).then(workUntil(job, digest))
+        ? startOf(job).then(withWithdrawals(workUntil(job, digest)))
         : startOf(job);
   }
 
@@ -92,7 +87,34 @@ public final class JobHistories {
         .startOf(job.runId())
         // A later submitter may have had the same base as an export without its history.
         .orElseGet(() -> traceStart(job, recorded -> !recorded.showsNoTraining()))
-        .withEachJob(this::withLateNews);
+        .withEachJob(this::withLateNews)
+        .withEachJob(this::withWithdrawals);
+  }
+
+  /**
+   * The home knows better than a copy of the history, which may be older or lack the sites' names.
+   */
+  private TrainingJob withWithdrawals(TrainingJob job) {
+    SortedMap<String, StoredRemarks.Remark> remarks = new StoredRemarks(home).of(job.run());
+    Map<String, Integer> inModel = job.sites() == null ? null : job.sites().rounds();
+    List<TrainingJob.Withdrawal> all = new ArrayList<>();
+    remarks.forEach(
+        (site, remark) -> {
+          if (remark.withdrawn() != null && (inModel == null || inModel.containsKey(site))) {
+            all.add(new TrainingJob.Withdrawal(site, remark.withdrawn()));
+          }
+        });
+    return remarks.isEmpty() ? job : Kinds.with(job, "withdrawals", all);
+  }
+
+  /** Returns what the newest record of a job tells, without reading the others. */
+  ModelHistory soFar(JobRow job, Optional<RoundRecord> newest) {
+    return startOf(job).then(withWithdrawals(withClasses(job, newest)));
+  }
+
+  private TrainingJob withClasses(JobRow job, Optional<RoundRecord> record) {
+    return Kinds.with(
+        settings(job), "classes", ModelClasses.of(job.spec(), home, startOf(job), record));
   }
 
   /** A site that comes back after a restore may show more lost rounds than were planned with. */
@@ -155,26 +177,14 @@ public final class JobHistories {
             .filter(record -> digest != null && digest.equals(record.modelDigest()))
             .reduce((older, newer) -> newer);
     int rounds = own.map(RoundRecord::round).orElseGet(() -> JobRounds.done(ledger, job));
-    SiteRounds recorded =
-        SiteRounds.of(
-            own.map(kept -> records.subList(0, records.indexOf(kept) + 1)).orElse(records));
-    SortedMap<String, Integer> sites = new TreeMap<>(recorded.bySite());
-    if (Exchanges.areIn(job.spec())) { // a site may have taken part only in solving the head
-      int last =
-          ledger.models(job.runId()).stream()
-              .filter(model -> model.digest().equals(digest))
-              .mapToInt(ModelRow::round)
-              .max()
-              .orElse(0);
-      IntStream.rangeClosed(1, last)
-          .boxed()
-          .flatMap(sequence -> contributors(job, sequence))
-          .forEach(site -> sites.putIfAbsent(site, 0));
-    } else if (recorded.rounds()
-        < rounds) { // the newest round gets its record once it is evaluated
-      contributors(job, rounds).forEach(site -> sites.merge(site, 1, Integer::sum));
-    }
-    return withReports(settings(job), records, own, sites.keySet())
+    SortedMap<String, Integer> sites =
+        ModelSites.of(
+            ledger,
+            job,
+            digest,
+            own.map(kept -> records.subList(0, records.indexOf(kept) + 1)).orElse(records),
+            rounds);
+    return withReports(withClasses(job, own), records, own, sites.keySet())
         .at(
             rounds,
             new TrainingJob.Sites(
@@ -217,12 +227,6 @@ public final class JobHistories {
         promise.reported(
             (rows || ofAll.isPresent()) ? !rows : null,
             ofAll.map(RoundRecord.Privacy::renyiCosts).orElse(null)));
-  }
-
-  private Stream<String> contributors(JobRow job, int sequence) {
-    return ledger.uploads(job.runId(), sequence).stream()
-        .filter(upload -> upload.state() == UploadRow.State.FOLDED)
-        .map(upload -> upload.site().value());
   }
 
   private static TrainingJob.Evaluation evaluation(JobRow job, RoundRecord.HeldOut scored) {

@@ -1,5 +1,8 @@
 package io.tributary.coordinator.internal.views;
 
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.tls.SiteName;
+import io.tributary.coordinator.job.JobMasks;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.AnswerRow;
 import io.tributary.coordinator.ledger.JobRow;
@@ -40,7 +43,11 @@ public record JobSites(List<String> taking, SortedMap<String, String> missing) {
         case DECLINED, UNDECIDED, RESTING -> missing.put(site, answer.reason());
         case ACCEPTED -> {
           if (ended) {
-            missing.put(site, "it accepted, but was away, late or not drawn in every round");
+            missing.put(
+                site,
+                cameAfterMasks(ledger, job, answer.site())
+                    ? "it came after secure aggregation had fixed the job's sites, so only a later job can take it"
+                    : "it accepted, but was away, late or not drawn in every round");
           } else {
             taking.add(site);
           }
@@ -70,5 +77,11 @@ public record JobSites(List<String> taking, SortedMap<String, String> missing) {
     return missing.isEmpty()
         ? Optional.empty()
         : Optional.of("Took no part: " + Attendance.listed(missing));
+  }
+
+  private static boolean cameAfterMasks(Ledger ledger, JobRow job, SiteName site) {
+    return JobMasks.members(ledger, job).filter(members -> members.row(site).isEmpty()).isPresent()
+        && (job.spec().privacy().members() == null
+            || (Exchanges.areAllOf(job.spec()) && !Exchanges.areNoisy(job.spec())));
   }
 }

@@ -34,6 +34,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -52,6 +53,7 @@ public final class JobViews {
 
   private final Ledger ledger;
   private final Path home;
+  private final ModelNotes modelNotes;
   private final Function<JobRow, ShownState> states;
 
   /** By run. Each takes all records of its job to find, and each change lists all jobs again. */
@@ -75,6 +77,7 @@ public final class JobViews {
     this.ledger = ledger;
     this.home = home;
     this.states = states;
+    this.modelNotes = new ModelNotes(ledger, home);
   }
 
   /** Returns the state that every view for people shows. To programs, a waiting job is running. */
@@ -157,9 +160,13 @@ public final class JobViews {
         best == null
             ? from -> records(ledger, row, from)
             : from -> recordsUntil(row, best).stream().skip(from).toList();
+    Set<String> discarded = Set.copyOf(modelNotes.of(row, () -> recent).discarded());
     return shares
         .computeIfAbsent(row.runId() + " " + best, any -> new SiteShares(ledger, row, recordsFrom))
-        .upTo(recent, /* allCount= */ best == null);
+        .upTo(recent, /* allCount= */ best == null)
+        .stream()
+        .filter(site -> !discarded.contains(site.site()))
+        .toList();
   }
 
   /** Leaves out the records after a checkpoint's. The newest checkpoint may have none yet. */
@@ -184,9 +191,11 @@ public final class JobViews {
     if (endedNotes.size() > MAX_LISTED) {
       endedNotes.clear();
     }
-    return row.state().isEnded()
-        ? endedNotes.computeIfAbsent(row.runId(), any -> notesOf(row, records(ledger, row)))
-        : notesOf(row, recent.get());
+    List<String> ofJob =
+        row.state().isEnded()
+            ? endedNotes.computeIfAbsent(row.runId(), any -> notesOf(row, records(ledger, row)))
+            : notesOf(row, recent.get());
+    return Stream.concat(modelNotes.of(row, recent).notes().stream(), ofJob.stream()).toList();
   }
 
   private List<String> notesOf(JobRow row, List<RoundRecord> records) {

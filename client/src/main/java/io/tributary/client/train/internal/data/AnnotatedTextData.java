@@ -7,6 +7,7 @@ import io.tributary.client.targets.TargetTexts;
 import io.tributary.common.job.JobSpec;
 import io.tributary.training.examples.ExampleSource;
 import java.util.List;
+import java.util.Map;
 
 /** Texts with entities, several labels or a number, and pairs of texts. */
 final class AnnotatedTextData extends TextData {
@@ -27,6 +28,11 @@ final class AnnotatedTextData extends TextData {
   @Override
   public Misfits misfits() {
     return byRecord().misfits();
+  }
+
+  @Override
+  public Map<String, Integer> unknownLabels() {
+    return Misfits.of(job, data.texts()).labels();
   }
 
   @Override

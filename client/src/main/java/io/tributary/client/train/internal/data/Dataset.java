@@ -4,6 +4,7 @@ import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.cells.LabelCells;
 import io.tributary.client.data.cells.Vocabulary;
+import io.tributary.client.data.cells.Words;
 import io.tributary.client.data.internal.files.DataProblems;
 import io.tributary.client.targets.Misfits;
 import io.tributary.client.train.PrivateData;
@@ -19,15 +20,18 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -67,6 +71,7 @@ public abstract class Dataset {
   }
 
   private static final Derived<String> DIGESTS = new Derived<>();
+  private static final Derived<BitSet> CLASSES = new Derived<>();
 
   final JobSpec job;
   final SiteData data;
@@ -210,6 +215,29 @@ public abstract class Dataset {
   /** Returns the records whose annotations a pretrained model cannot learn. */
   public Misfits misfits() {
     return new Misfits(unit());
+  }
+
+  /** Returns the labels that the job's classes lack, each with its number of records. */
+  public Map<String, Integer> unknownLabels() {
+    return misfits().labels();
+  }
+
+  /** Counts the labels that pass a test, in one spelling each. */
+  final Map<String, Integer> countLabels(Predicate<String> wanted) {
+    Map<String, Long> spellings =
+        IntStream.range(0, count())
+            .mapToObj(this::label)
+            .filter(label -> label != null && !Words.isMissing(label) && wanted.test(label))
+            .collect(Collectors.groupingBy(label -> label, TreeMap::new, Collectors.counting()));
+    Map<String, Integer> counts = new TreeMap<>();
+    Vocabulary.merged(spellings).forEach((label, count) -> counts.put(label, count.intValue()));
+    return counts;
+  }
+
+  /** Returns the outputs of the job's classifier that some training record has. */
+  public final BitSet trainingClasses() {
+    return CLASSES.get(
+        data, List.of(job.model(), job.data(), job.seed()), () -> split().trainingClasses(job));
   }
 
   /** Measures texts against the job, or refuses a job that cannot read them. */

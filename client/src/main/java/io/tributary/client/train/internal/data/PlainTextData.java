@@ -167,6 +167,12 @@ final class PlainTextData extends TextData {
   }
 
   @Override
+  public Map<String, Integer> unknownLabels() {
+    Vocabulary known = Vocabulary.ofValues(job.data().classes());
+    return countLabels(label -> !known.contains(label));
+  }
+
+  @Override
   public Fit fit() {
     TokenizedTexts texts = orRefuse(this::tokenized);
     if (isRunningText()) {

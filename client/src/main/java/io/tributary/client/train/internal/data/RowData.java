@@ -6,6 +6,7 @@ import io.tributary.client.data.SiteData;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableExamples;
 import io.tributary.client.data.TableReading;
+import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.internal.files.DataProblems;
 import io.tributary.client.train.PrivateData;
 import io.tributary.client.train.TaskRefusedException;
@@ -21,8 +22,11 @@ import io.tributary.training.table.TableEngine;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -124,6 +128,24 @@ public class RowData extends Dataset {
   /** Reads rows without any scaling that depends on the site. */
   ScaledRows.Source contents(TableReading reading, int[] rows) {
     return (row, into) -> reading.read(rows[row], into);
+  }
+
+  @Override
+  public Map<String, Integer> unknownLabels() {
+    TableReading reading = read(data, model());
+    if (!reading.missingColumns().isEmpty()) {
+      return Map.of();
+    }
+    // A label that a usable row has is a class, or the site maps it to one.
+    Set<String> usable =
+        IntStream.range(0, count())
+            .filter(record -> Arrays.binarySearch(reading.usable(), row(record)) >= 0)
+            .mapToObj(this::label)
+            .collect(Collectors.toSet());
+    Vocabulary known = Vocabulary.ofValues(job.data().classNames());
+    return examples().check().unknownValues().containsKey(model().label().name())
+        ? countLabels(label -> !usable.contains(label) && !known.contains(label))
+        : Map.of();
   }
 
   @Override

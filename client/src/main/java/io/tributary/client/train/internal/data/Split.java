@@ -14,14 +14,19 @@ import io.tributary.training.TrainingResult;
 import io.tributary.training.examples.ContinuedExamples;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.UnitedExamples;
+import io.tributary.training.frozen.OwnClasses;
 import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.TableEngine;
+import java.util.BitSet;
 import java.util.List;
 import java.util.function.BiConsumer;
 
 /** A training set and a validation set, in the form that one of the two engines reads. */
 public sealed interface Split {
   int trainingCount();
+
+  /** Returns the outputs of the job's classifier that some training record has. */
+  BitSet trainingClasses(JobSpec job);
 
   /** Counts the examples, steps and predictions of a task, or refuses if there are too few. */
   LocalPlan plan(JobSpec job);
@@ -82,6 +87,19 @@ public sealed interface Split {
     @Override
     public int trainingCount() {
       return training.count();
+    }
+
+    @Override
+    public BitSet trainingClasses(JobSpec job) {
+      BitSet found = new BitSet();
+      float[] row = new float[scaled.inputs() + 1];
+      for (int i = 0;
+          i < training.count() && found.cardinality() < job.data().classNames().size();
+          i++) {
+        training.source().read(i, row);
+        found.set((int) row[row.length - 1]);
+      }
+      return found;
     }
 
     /** A job may evaluate on all rows of a table, or on none. */
@@ -162,6 +180,11 @@ public sealed interface Split {
               task.batchSeed(),
               progress,
               checkNotCancelled);
+    }
+
+    @Override
+    public BitSet trainingClasses(JobSpec job) {
+      return OwnClasses.among(job.model().textConfig(), examples.training(0, 0));
     }
 
     private ExampleSource examplesOf(TrainingTask task, LocalTraining local) {

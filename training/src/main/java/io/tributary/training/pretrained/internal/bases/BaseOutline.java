@@ -100,7 +100,11 @@ public final class BaseOutline {
       CheckpointModel checkpoint = new CheckpointModel(config, processor, none, () -> NO_TOKENIZER);
       TaskHead head =
           TaskHead.chosen(
-              kind, wanted, TaskHead.stated(config), Families.isEncoder(checkpoint.family()));
+              kind,
+              wanted,
+              TaskHead.stated(config),
+              Families.isEncoder(checkpoint.family()),
+              /* matchesByName= */ true);
       return new BaseImport(
           checkpoint.model(BaseCopies.unpacked(name, null), head), head.classes());
     } catch (IllegalArgumentException e) {

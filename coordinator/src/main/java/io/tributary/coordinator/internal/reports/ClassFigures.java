@@ -1,0 +1,94 @@
+package io.tributary.coordinator.internal.reports;
+
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Scores;
+import io.tributary.common.job.internal.JobClasses;
+import io.tributary.common.page.Sheet;
+import io.tributary.coordinator.job.RoundRecord;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** A model's scores by class, and how many classes they cover. */
+final class ClassFigures {
+  private ClassFigures() {}
+
+  /** Empty if a record's scores cover all classes. */
+  static Optional<String> coverage(JobSpec job, RoundRecord record) {
+    return Optional.ofNullable(record.heldOut().unscoredClasses())
+        .map(
+            none -> {
+              int all = new JobClasses(job).names().size();
+              return "only %d of %d classes"
+                  .formatted(all - JobClasses.ofHex(none).cardinality(), all);
+            });
+  }
+
+  /** Returns a table for the kept record. A continued job also shows the recall of its round 0. */
+  static List<Sheet.Section> table(
+      JobSpec job, Optional<RoundRecord> kept, List<RoundRecord> history) {
+    Map<String, Scores.OfClass> now = byName(kept);
+    if (now.isEmpty()) {
+      return List.of();
+    }
+    Map<String, Scores.OfClass> before =
+        byName(
+            history.stream()
+                .findFirst()
+                .filter(
+                    first ->
+                        job.model().initialWeights() != null
+                            && first.outcome().equals("initial")
+                            && !kept.equals(Optional.of(first))));
+    JobClasses classes = new JobClasses(job);
+    List<String> untrained =
+        kept.map(RoundRecord::untrainedClasses).map(classes::named).orElse(List.of());
+    List<String> heads =
+        new ArrayList<>(List.of("class", "examples", "F1", "precision", "recall", "remark"));
+    if (!before.isEmpty()) {
+      heads.add(heads.size() - 1, "recall of the earlier model");
+    }
+    List<List<Object>> rows = new ArrayList<>();
+    for (String name : classes.names()) {
+      Scores.OfClass own = now.get(name);
+      Scores.OfClass old = before.get(name);
+      List<Object> row =
+          new ArrayList<>(
+              own == null || own.support() == 0
+                  ? Sheet.row(name, 0, "-", "-", "-")
+                  : Sheet.row(
+                      name,
+                      own.support(),
+                      figure(own.f1()),
+                      figure(own.precision()),
+                      figure(own.recall())));
+      if (!before.isEmpty()) {
+        row.add(
+            old == null || own == null || old.support() == 0 || old.support() != own.support()
+                ? "-"
+                : figure(old.recall()));
+      }
+      row.add(
+          Sheet.Cell.of(
+              untrained.contains(name) ? "no training record in this job" : "", Sheet.Look.WARN));
+      rows.add(row);
+    }
+    return List.of(new Sheet.Table("Scores by class", heads, rows));
+  }
+
+  private static Sheet.Figure figure(double score) {
+    return new Sheet.Figure(score, Scores.shown(score, null));
+  }
+
+  private static Map<String, Scores.OfClass> byName(Optional<RoundRecord> record) {
+    return record
+        .map(RoundRecord::heldOut)
+        .map(RoundRecord.HeldOut::scores)
+        .map(Scores::byClass)
+        .orElse(List.of())
+        .stream()
+        .collect(Collectors.toMap(Scores.OfClass::name, each -> each));
+  }
+}

@@ -1,0 +1,141 @@
+package io.tributary.coordinator.internal.views;
+
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.head.LastLayer;
+import io.tributary.common.history.HistoryFile;
+import io.tributary.common.history.ModelHistory;
+import io.tributary.common.history.TrainingJob;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.JobClasses;
+import io.tributary.common.tls.SiteName;
+import io.tributary.coordinator.job.RoundRecord;
+import io.tributary.coordinator.ledger.JobRow;
+import io.tributary.coordinator.ledger.Ledger;
+import io.tributary.coordinator.ledger.NewestMap;
+import io.tributary.coordinator.round.Attendance;
+import io.tributary.coordinator.store.StoredRemarks;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/**
+ * The notes on a job's model: its classes, whose data it holds, and what it gained on an earlier
+ * one. For any thread.
+ */
+public final class ModelNotes {
+  private final Ledger ledger;
+  private final StoredRemarks remarks;
+  private final JobHistories histories;
+  private final Map<List<Object>, Found> known = Collections.synchronizedMap(new NewestMap<>(64));
+
+  /** The notes, and the sites of an ended job that sent something which is not in its model. */
+  public record Found(List<String> notes, List<String> discarded) {}
+
+  public ModelNotes(Ledger ledger, Path home) {
+    this.ledger = ledger;
+    this.remarks = new StoredRemarks(home);
+    this.histories = new JobHistories(ledger, home);
+  }
+
+  /** Asks for the newest records only of a job that goes on. */
+  public Found of(JobRow job, Supplier<List<RoundRecord>> recent) {
+    Optional<RoundRecord> newest =
+        job.state().isEnded()
+            ? Optional.empty()
+            : recent.get().stream()
+                .filter(record -> record.heldOut() != null && !record.outcome().equals("initial"))
+                .reduce((older, newer) -> newer);
+    List<Object> key =
+        List.of(
+            job.runId(),
+            job.state(),
+            StoredRemarks.changes(),
+            newest.map(RoundRecord::untrainedClasses),
+            newest.map(record -> record.heldOut().unscoredClasses()));
+    try {
+      return known.computeIfAbsent(key, any -> read(job, newest));
+    } catch (UserErrorException e) {
+      return new Found(List.of("The model's history is not known: " + e.getMessage()), List.of());
+    }
+  }
+
+  private Found read(JobRow job, Optional<RoundRecord> newest) {
+    List<String> notes = new ArrayList<>(sentLabels(job).stream().toList());
+    HistoryFile file =
+        job.state().isEnded() && ModelHistory.trains(job.spec())
+            ? histories.current(job).orElse(null)
+            : null;
+    if (file == null) {
+      if (ModelHistory.isKeptFor(job.spec())) {
+        notes.addAll(
+            histories
+                .soFar(
+                    job,
+                    job.spec().rounds() == 0
+                        ? JobViews.records(ledger, job).stream().findFirst()
+                        : newest)
+                .warnings());
+      }
+      return new Found(notes, List.of());
+    }
+    comparison(job, file).ifPresent(notes::add);
+    notes.addAll(file.history().warnings());
+    Set<String> inModel =
+        file.history()
+            .lastJob()
+            .map(TrainingJob::sites)
+            .map(TrainingJob.Sites::rounds)
+            .map(Map::keySet)
+            .orElse(Set.of());
+    List<String> discarded =
+        ledger.contributors(job.runId()).stream()
+            .map(SiteName::value)
+            .filter(site -> !inModel.contains(site))
+            .sorted()
+            .toList();
+    if (!discarded.isEmpty()) {
+      notes.add(
+          "These sites sent sums or updates that were discarded, so they have not trained the model: "
+              + Attendance.names(discarded)
+              + ".");
+    }
+    return new Found(notes, discarded);
+  }
+
+  private Optional<String> comparison(JobRow job, HistoryFile file) {
+    JobSpec spec = job.spec();
+    boolean newHead =
+        spec.model().initialWeights() == null && LastLayer.of(spec.modelConfig()).isPresent();
+    if (newHead || (file.history().jobs().size() < 2 && !Exchanges.continueHead(spec))) {
+      return Optional.empty();
+    }
+    List<RoundRecord> records = JobViews.records(ledger, job);
+    return records.stream()
+        .skip(1)
+        .filter(record -> record.heldOut() != null && record.modelDigest().equals(file.weights()))
+        .reduce((older, newer) -> newer)
+        .flatMap(kept -> ContinuedScores.sentence(spec, records.get(0).heldOut(), kept.heldOut()));
+  }
+
+  private Optional<String> sentLabels(JobRow job) {
+    List<String> senders =
+        remarks.of(job.runId()).entrySet().stream()
+            .filter(site -> !site.getValue().labels().isEmpty())
+            .map(Map.Entry::getKey)
+            .toList();
+    return senders.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            "The job lacks labels that %s sent: %s. A clone adds them to the classes: `tributary job clone %s --name NEW`."
+                .formatted(
+                    Attendance.names(senders),
+                    JobClasses.listed(remarks.labels(job.runId())),
+                    job.name()));
+  }
+}
