@@ -35,6 +35,7 @@ import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.Obstacle;
 import io.tributary.common.wire.v1.Verdict;
 import io.tributary.coordinator.internal.scheduling.Membership;
+import io.tributary.coordinator.internal.scheduling.ServedJobs;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.job.Pace;
 import io.tributary.coordinator.ledger.MemoryLedger;
@@ -1004,5 +1005,25 @@ class LostSitesTest {
     timer.advance(31_000);
     assertThat(now(core.jobs().spec("open")).round().cohort()).isEqualTo(3);
     assertThat(quorum()).isEqualTo(2);
+  }
+
+  @Test
+  void aNamedStewardIsAwaitedForAWeek() {
+    serve("a", "b", "c");
+    List<Site> sites = connectAll("a", "b", "c");
+    sites.get(2).undecided = true;
+    String yaml =
+        "{name: named, rounds: 1, sites: [a, b, c], model: {width: 8, layers: 1, heads: 1, feed-forward-width: 8, context-length: 8}, local: {steps: 1, batch-size: 1, learning-rate: 0.1}, round: {cohort: 2}}";
+    now(
+        ((ServedJobs) core.jobs())
+            .submit(
+                Submission.read(yaml.getBytes(StandardCharsets.UTF_8), "the job"),
+                "operator lead"));
+    timer.advance(7 * DAY_MILLIS - 60_000);
+    assertThat(view("named").reason()).startsWith("waits for c: its steward");
+    assertThat(sites).extracting(Site::trainings).containsOnly(0L);
+
+    timer.advance(70_000);
+    assertThat(sites).extracting(Site::trainings).containsExactly(1L, 1L, 0L);
   }
 }

@@ -10,9 +10,14 @@ import io.tributary.client.data.internal.texts.LabelLayout;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
+import io.tributary.common.head.ClassMatch;
 import io.tributary.common.job.DataRules;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.tags.TagSet;
+import java.io.File;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.text.Normalizer;
 import java.util.ArrayList;
@@ -20,9 +25,11 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Writes a first job that fine-tunes a pretrained model on labelled texts. It asks no hub. */
 public final class FineTuningDraft {
@@ -72,7 +79,7 @@ public final class FineTuningDraft {
     if (pairs && !task.texts().allMatch(AnnotatedText::isPair)) {
       throw usage("pairs need two columns: name them, as by --text FIRST --text SECOND");
     }
-    String keys = taskKeys(task, objective, wanted.label(), pairs, from, sites);
+    String keys = taskKeys(task, objective, wanted.label(), pairs, from, model, sites);
     return """
     # A draft: read it before it goes anywhere. Every site and the coordinator will see it.
     # %s. See docs/how-to/%s.md
@@ -106,8 +113,10 @@ public final class FineTuningDraft {
       String labelColumn,
       boolean pairs,
       Path from,
+      String model,
       Integer sites) {
-    String data = data(task, objective, pairs ? ", pairs: true}\n" : "}\n", from);
+    String data =
+        data(task, objective, pairs ? ", pairs: true}\n" : "}\n", from, earlierClasses(model));
     if (labelColumn != null && !labelColumn.equals("label")) { // for simulate and evaluate
       String column = "label: {name: " + Word.yaml(labelColumn);
       data =
@@ -121,18 +130,37 @@ public final class FineTuningDraft {
         + (sites == null ? "" : "round: {cohort: " + sites + "}  # how many sites\n");
   }
 
+  /** Returns the classes of a model directory of ours; none for any other model. */
+  private static List<String> earlierClasses(String model) {
+    ModelDirectory ours =
+        model != null && new File(model).isDirectory() ? ModelDirectory.at(Path.of(model)) : null;
+    return ours != null && Files.exists(ours.path().resolve(ModelDirectory.DESCRIPTION_FILE))
+        ? Objects.requireNonNullElse(ours.description().classes(), List.of())
+        : List.of();
+  }
+
+  /**
+   * A job that continues a model must list the classes without new records too, or it drops them.
+   */
+  private static List<String> after(List<String> earlier, List<String> found) {
+    return ClassMatch.overlap(found, earlier)
+        ? Stream.concat(earlier.stream(), ClassMatch.beside(found, earlier).stream()).toList()
+        : found;
+  }
+
   static String modelName(String model) {
     return model.matches("[\\w.-]*/[\\w./-]+") ? model : Word.yaml(model);
   }
 
   /** The keys of {@code data} with their end, and warnings below them. */
-  private static String data(TaskDraft task, Objective objective, String end, Path from) {
+  private static String data(
+      TaskDraft task, Objective objective, String end, Path from, List<String> earlier) {
     if (objective == Objective.REGRESSION) {
       return "label: " + task.scaling() + end;
     }
     if (objective == Objective.TOKEN_CLASSIFICATION) {
       return (task.marksEntities() ? "entities: " : "classes: ")
-          + JobDraft.words(checked(task.types(), from))
+          + JobDraft.words(after(new TagSet(earlier).types(), checked(task.types(), from)))
           + end;
     }
     List<String> all =
@@ -154,8 +182,11 @@ public final class FineTuningDraft {
         labels.keySet().stream().filter(label -> !classes.contains(label)).toList();
     return "classes: "
         + (objective == Objective.MULTI_LABEL
-            ? JobDraft.words(classes) + end + task.splitRemark()
-            : JobDraft.words(order.classes()) + end + order.remark() + task.unsplitRemark())
+            ? JobDraft.words(after(earlier, classes)) + end + task.splitRemark()
+            : JobDraft.words(after(earlier, order.classes()))
+                + end
+                + (ClassMatch.overlap(classes, earlier) ? "" : order.remark())
+                + task.unsplitRemark())
         + (twice.isEmpty()
             ? ""
             : "# WARNING: taken as the same classes in another case or spelling: "

@@ -81,7 +81,7 @@ final class ImageDraft {
                 FineTuningDraft.advice(objective),
                 FineTuningDraft.validName(name, from, sites),
                 FineTuningDraft.modelName(model == null ? DEFAULT_MODEL : model))
-        + FineTuningDraft.taskKeys(task, objective, wanted.label(), false, from, sites)
+        + FineTuningDraft.taskKeys(task, objective, wanted.label(), false, from, model, sites)
         + (objective == Objective.MULTI_LABEL
                 && labels.stream()
                     .anyMatch(each -> each.label().matches("(?i)no findings?|none|normal"))

@@ -107,6 +107,9 @@ final class JobFetchCommand extends JobCommand.OneJob {
     if (!Files.exists(directory.resolve(ModelDirectory.DESCRIPTION_FILE))) {
       return;
     }
+    Histories.of(new ModelDirectory(directory))
+        .warnings()
+        .forEach(warning -> text.println("warning: " + warning));
     if (spec.modelConfig() instanceof TextModelConfig model
         && model.base() == null
         && !model.tokenizer().equals(TextModelConfig.BYTES)

@@ -311,7 +311,11 @@ public final class HeadSolver {
     double unit =
         shape.loss() == HeadShape.Loss.SQUARED ? 2 * sums.validationLoss / validationRecords : 1;
     boolean isBest = search.improves(sums.validationLoss, MARGIN * unit);
-    if (exchanges >= MAX_SEARCHING || !search.advance()) {
+    // Validation may hardly see an added class, and would then choose a ridge that learns nothing.
+    boolean addsClasses =
+        continued != null
+            && ClassOffsets.added(continued.start()).stream().anyMatch(i -> counts[i] > 0);
+    if (exchanges >= MAX_SEARCHING || !search.advance(!addsClasses)) {
       search.settle();
       phase = Phase.REFINING;
     }

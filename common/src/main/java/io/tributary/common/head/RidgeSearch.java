@@ -45,10 +45,12 @@ final class RidgeSearch {
   }
 
   /** Moves to the next ridge to try. If there is none, it returns false and moves to the best. */
-  boolean advance() {
+  boolean advance(boolean mayPassFirst) {
     if (best == level && level <= start && level > LOWEST_LEVEL) {
       level--;
-    } else if (best >= start && best >= level && best < HIGHEST_LEVEL) {
+    } else if (best >= start
+        && best >= level
+        && best < (mayPassFirst ? HIGHEST_LEVEL : FIRST_LEVEL)) {
       level = best + 1;
     } else {
       settle();

@@ -51,10 +51,10 @@ public record ClassCoverage(
                 ? "By its noisy counts, the job had few or no records of %d of the %d classes. "
                 : "The job had no training record of %d of the %d classes. ")
             + (mayForget
-                ? "Only local.head: continued protects them, so the model may have forgotten them"
+                ? "Its head is trained by local steps, so the model may have forgotten them"
                 : "The model keeps them from the earlier one")
             + (Set.copyOf(unscored).containsAll(inherited) || noisy
-                ? ", but the job could not check that"
+                ? (mayForget ? ", and" : ", but") + " the job could not check that"
                 : ""),
         inherited);
     say.accept(

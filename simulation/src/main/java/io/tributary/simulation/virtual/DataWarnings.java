@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 
@@ -20,6 +21,11 @@ public final class DataWarnings {
    */
   private static final int MAX_ALIKE = 10;
 
+  /** Sites commonly lack classes, and the result names those that all of them lack. */
+  private static final int MAX_ALIKE_CLASSES = 3;
+
+  private static final Pattern CLASSES = Pattern.compile("(classes (?:of the job )?that [^:]*):.*");
+
   private DataWarnings() {}
 
   /** Tells the problems, but only the first of many that are alike. */
@@ -29,14 +35,18 @@ public final class DataWarnings {
         .values()
         .forEach(
             alike -> {
+              int shown =
+                  alike.size() > MAX_ALIKE_CLASSES && CLASSES.matcher(alike.get(0).message()).find()
+                      ? 1
+                      : MAX_ALIKE;
               alike.stream()
-                  .limit(MAX_ALIKE)
+                  .limit(shown)
                   .forEach(
                       problem ->
                           warnings.accept(OneLine.of(problem.toString(), Integer.MAX_VALUE)));
-              if (alike.size() > MAX_ALIKE) {
+              if (alike.size() > shown) {
                 warnings.accept(
-                    "and %d more warnings like the last".formatted(alike.size() - MAX_ALIKE));
+                    "and %d more warnings like the last".formatted(alike.size() - shown));
               }
             });
   }
@@ -56,8 +66,8 @@ public final class DataWarnings {
     return problems;
   }
 
-  /** Its words without the numbers. */
+  /** Its words without the numbers and the classes. */
   private static String kind(DataProblem problem) {
-    return problem.message().replaceAll("\\b\\d+\\b", "");
+    return CLASSES.matcher(problem.message()).replaceAll("$1").replaceAll("\\b\\d+\\b", "");
   }
 }

@@ -208,7 +208,7 @@ class NextMonthTest extends Consortium {
   void labelsLeaveOnlyOnceTheStewardHasReadAndSentThem(String keys) throws IOException {
     labels.put("d", "zzx".repeat(10) + "q");
     begin("job", "from: tiny", "x, y", keys);
-    time.advance(5_000);
+    goOn("job");
     LabelFiles files = new LabelFiles(directory.resolve("d"), Audit.NONE);
     Approvals.Entry job = approvals().find("job");
     assertThatThrownBy(() -> files.send("steward", job)).hasMessageContaining("nobody has read");

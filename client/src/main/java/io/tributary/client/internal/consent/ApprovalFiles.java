@@ -48,6 +48,7 @@ public final class ApprovalFiles {
 
   private final Path directory;
   private final Audit audit;
+  private final LabelFiles labels;
 
   /** What a person has decided. Its reason travels to the coordinator; who it was stays here. */
   record Decision(String job, Boolean approved, String by, @Nullable String reason) {}
@@ -55,6 +56,7 @@ public final class ApprovalFiles {
   public ApprovalFiles(Path home, Audit audit) {
     this.directory = home.resolve("jobs");
     this.audit = audit;
+    this.labels = new LabelFiles(home, audit);
   }
 
   Optional<Decision> decision(String digest) {
@@ -146,9 +148,14 @@ public final class ApprovalFiles {
     DurableFiles.syncDirectory(directory);
   }
 
-  /** A job has ended that nobody may have read. */
+  /**
+   * A job has ended that nobody may have read. It stays if the steward could still send labels for
+   * it.
+   */
   void forgetUnread(String digest) throws IOException {
-    if (Files.notExists(directory.resolve(digest + ".read")) && decision(digest).isEmpty()) {
+    if (Files.notExists(directory.resolve(digest + ".read"))
+        && decision(digest).isEmpty()
+        && !labels.hasUnsent(digest)) {
       Files.deleteIfExists(directory.resolve(digest + LabelFiles.FOUND));
       Files.deleteIfExists(directory.resolve(digest + ".json"));
       Files.deleteIfExists(directory.resolve(digest + ".submitter"));

@@ -105,6 +105,10 @@ public final class LabelFiles {
     write(digest + SENT, all);
   }
 
+  boolean hasUnsent(String digest) {
+    return !sent(digest).containsAll(read(digest + FOUND).keySet());
+  }
+
   public Set<String> sent(String digest) {
     return read(digest + SENT).keySet();
   }

@@ -132,7 +132,7 @@ public final class NeededSites {
             : Optional.empty();
     Optional<String> postponed =
         awaitsAnswers && hold.asked().isPresent()
-            ? listed(attendance, sites(attendance, Kind.POSTPONED)::contains)
+            ? listed(attendance, site -> isPostponed(answers.of(site)))
             : Optional.empty();
     if (postponed.isPresent() && attendance.outlook() == Attendance.Outlook.RUNS) {
       lateAnswers.runWhile(true, job.spec().round().startWaitMillis());
@@ -145,6 +145,11 @@ public final class NeededSites {
                 postponed.map(
                     who -> who + ". It starts without them after round.start-wait-millis"))
         .map(text -> "waits for " + text + ", " + advice(job.name()));
+  }
+
+  /** Its last answer stands while a site is asked again, as after a restart. */
+  private static boolean isPostponed(AnswerRow answer) {
+    return answer.kind() == AnswerRow.Kind.UNDECIDED || answer.kind() == AnswerRow.Kind.RESTING;
   }
 
   private Optional<String> needed(Hold hold, Attendance attendance, JobAnswers answers) {
