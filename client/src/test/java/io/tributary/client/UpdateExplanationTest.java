@@ -112,7 +112,8 @@ final class UpdateExplanationTest {
                     "privacy.persons",
                     "privacy.score_total",
                     "privacy.score_noise",
-                    "privacy.renyi_costs")));
+                    "privacy.renyi_costs",
+                    "training_classes")));
     assertThat(explanation.text())
         .contains(
             "update.total_bytes, update.chunk_bytes, update.chunk_digests, weight, metrics",

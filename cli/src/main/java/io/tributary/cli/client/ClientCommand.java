@@ -24,18 +24,25 @@ import io.tributary.client.SitePolicy;
 import io.tributary.client.TableReport;
 import io.tributary.client.UpdateExplanation;
 import io.tributary.client.data.DataProblem;
+import io.tributary.client.internal.consent.ApprovalFiles;
 import io.tributary.client.internal.consent.ReviewOpening;
+import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.process.TorchTrainer;
+import io.tributary.client.scoring.FinishedJob;
 import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.audit.Audit;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.JobYaml;
+import io.tributary.common.store.HomeLock;
 import io.tributary.training.jobs.JobFiles;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -266,12 +273,54 @@ final class ClientCommand extends Noun {
     String reason;
 
     final int decide(boolean approved) {
-      Approvals approvals = Approvals.of(site());
-      Approvals.Entry found = approvals.find(job);
+      SiteConfig site = site();
+      Approvals approvals;
+      Approvals.Entry found;
+      try {
+        approvals = Approvals.of(site);
+        found = approvals.find(job);
+      } catch (UserErrorException e) {
+        return decideAfterwards(site, approved, e);
+      }
       approvals.decide(found, approved, reason);
-      Approvals.Entry now = approvals.find(found.digest());
+      return print(approvals.find(found.digest()), !approved && found.state().equals("approved"));
+    }
+
+    /** A site can withdraw from a finished job even if no steward was asked about it. */
+    private int decideAfterwards(SiteConfig site, boolean approved, UserErrorException unknown) {
+      Approvals.Entry finished;
+      try {
+        finished = FinishedJob.entry(site, job);
+      } catch (IOException | UserErrorException e) {
+        unknown.addSuppressed(e);
+        throw unknown;
+      }
+      HomeLock.requireOwner(site.homePath());
+      ApprovalFiles files = new ApprovalFiles(site.homePath(), site.audit(Clock.systemUTC()));
+      if (files.job(finished.digest()).isPresent() && SiteDatasets.of(site).hasSteward()) {
+        throw unknown; // the name stands for several jobs
+      }
+      files.decide(Audit.user(), finished, approved, reason);
+      return print(
+          new Approvals.Entry(
+              finished.name(),
+              finished.digest(),
+              approved ? "approved" : "refused",
+              Audit.user(),
+              reason),
+          !approved);
+    }
+
+    private int print(Approvals.Entry now, boolean withdraws) {
       return output.print(
-          now, out -> out.printf("job %s is %s: %s%n", now.name(), now.state(), now.digest()));
+          now,
+          out -> {
+            out.printf("job %s is %s: %s%n", now.name(), now.state(), now.digest());
+            if (withdraws) {
+              out.println(
+                  "The client reports this withdrawal as soon as it is connected. What has left stays in the models, but the coordinator warns their users.");
+            }
+          });
     }
   }
 

@@ -193,7 +193,15 @@ final class JobCommand extends Noun {
 
     private void printNotes(JobView job) {
       try {
-        jobs().job(job.job()).notes().forEach(note -> err().println(OneLine.ofEach(note)));
+        jobs()
+            .job(job.job())
+            .notes()
+            .forEach(
+                note ->
+                    err()
+                        .println(
+                            (DataCoverage.isWarning(note) ? BestRound.WARNING : "")
+                                + OneLine.ofEach(note)));
       } catch (UserErrorException e) {
         // The job was taken, so this must not look like a failure.
         err().println("`tributary job show " + job.job() + "` says how much the job reads.");
@@ -543,11 +551,25 @@ final class JobCommand extends Noun {
       if (print) {
         JobMethod.warnings(job.stated().orElseGet(() -> StatedJob.copyOf(job.job())), job.job())
             .forEach(line -> err().println(BestRound.WARNING + line));
+        if (job.job().model().initialWeights() != null) {
+          warnOfWithdrawals(jobs);
+        }
         out().print(ConfigReader.toYaml(job.job()));
         out().flush();
         return 0;
       }
       return start(waiting, () -> submit(job));
+    }
+
+    private void warnOfWithdrawals(JobReader jobs) {
+      try {
+        HistoryFile.of(jobs.history(source)).stream()
+            .flatMap(file -> file.history().withdrawalWarnings().stream())
+            .forEach(line -> err().println(BestRound.WARNING + line));
+      } catch (UserErrorException e) {
+        LoggerFactory.getLogger(JobCommand.class)
+            .debug("a steward may not read the history; submitting warns too", e);
+      }
     }
 
     private Submission stored(JobReader jobs) {
@@ -576,6 +598,14 @@ final class JobCommand extends Noun {
               "job " + source + " has no model yet: wait for its first, or leave out --from-head");
         }
         changes.put("model.initial-weights", "'" + head + "'");
+      } else if (stored.job().model().initialWeights() != null
+          && Stream.concat(set.keySet().stream(), unset.stream())
+              .noneMatch(key -> key.matches("model(\\.from|\\.initial-weights)?"))) {
+        err()
+            .println(
+                "The clone starts from the same model as "
+                    + source
+                    + " did. To continue that job's result, add --from-head.");
       }
       List<String> labels = jobs.sentLabels(source);
       if (!labels.isEmpty()

@@ -2,6 +2,7 @@ package io.tributary.client.scoring;
 
 import static io.tributary.client.internal.storage.FinishedModels.JOB_FILE;
 
+import io.tributary.client.Approvals;
 import io.tributary.client.SiteConfig;
 import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.log.FormerRuns;
@@ -95,6 +96,18 @@ public record FinishedJob(JobSpec job, ModelDirectory model, int rounds, Instant
     // The log of a solved head also has an entry for each exchange.
     int rounds = Math.min(job.rounds(), log.size() - 1);
     return new FinishedJob(job, new ModelDirectory(model), rounds, log.get(0).publishedAt());
+  }
+
+  /** Returns a finished job as its steward's files would list it, whether or not they do. */
+  public static Approvals.Entry entry(SiteConfig site, String name) throws IOException {
+    SiteHome home = SiteHome.at(site.homePath());
+    Path model = directory(home, name);
+    return new Approvals.Entry(
+        new ModelDirectory(model).description().run(),
+        log(site, home, String.valueOf(model.getFileName())).get(0).jobDigest().hex(),
+        "approved",
+        null,
+        null);
   }
 
   private static List<LogEntry> log(SiteConfig site, SiteHome home, String run) {

@@ -65,6 +65,14 @@ public final class JobMethod {
     }
     TransformerConfig start = stated.start();
     if (start != null
+        && !start.head().languageModel()
+        && job.data().classes() != null
+        && job.rounds() > 0
+        && !Exchanges.continueHead(job)) {
+      lines.add(
+          "The model may forget the classes that have no records in this job, because its head is not solved close to the earlier one.");
+    }
+    if (start != null
         && start.layout().tensors().stream()
             .anyMatch(
                 tensor ->

@@ -49,10 +49,19 @@ class NoisyHeadSolverTest {
 
   private static float[] solve(
       HeadShape shape, List<List<HeadRecord>> sites, int answersOfLast, SecretStream noise) {
-    NoisyHeadSolver solver = new NoisyHeadSolver(shape, false, false, 32);
+    return solve(shape, sites, answersOfLast, noise, null);
+  }
+
+  private static float[] solve(
+      HeadShape shape,
+      List<List<HeadRecord>> sites,
+      int answersOfLast,
+      SecretStream noise,
+      float[] start) {
+    NoisyHeadSolver solver = new NoisyHeadSolver(shape, false, start != null, 32);
 
     double[][] counts = new double[sites.size()][0];
-    float[] head = new float[shape.size()];
+    float[] head = start == null ? new float[shape.size()] : start;
     for (int done = 0; done < 32; done++) {
       boolean census = done == 0;
       double sigma = census ? 4.43 : 8.86;
@@ -64,7 +73,7 @@ class NoisyHeadSolverTest {
                 shape,
                 false,
                 solver.query(),
-                head,
+                solver.standardization().shifted(head, solver.offsets()),
                 census
                     ? new Standardization(shape, new float[WIDTH], 21)
                     : solver.standardization());
@@ -184,5 +193,30 @@ class NoisyHeadSolverTest {
               / 60;
     }
     assertThat(mean).isCloseTo(0, within(0.06));
+  }
+
+  @Test
+  void aContinuedHeadKeepsItsClassesEvenIfMostAreAbsent() {
+    HeadShape shape = new HeadShape(HeadShape.Loss.SOFTMAX, WIDTH, 10, true);
+    float[] first =
+        solve(
+            shape, List.of(IntStream.range(0, 1_000).mapToObj(i -> ofClass(i % 10)).toList()), 32);
+    float[] head =
+        solve(
+            shape,
+            List.of(IntStream.range(0, 3_000).mapToObj(i -> ofClass(i % 3)).toList()),
+            32,
+            new SecretStream(new byte[32]),
+            first);
+
+    assertThat(
+            IntStream.range(0, 1_000)
+                .filter(
+                    i ->
+                        AnswerSums.mostProbable(
+                                answer(shape, head, ofClass(i % 10).vectors().get(0)))
+                            == i % 10)
+                .count())
+        .isGreaterThan(950);
   }
 }

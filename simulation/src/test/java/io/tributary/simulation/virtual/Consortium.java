@@ -43,6 +43,7 @@ abstract class Consortium extends VirtualFederation {
               "xy".repeat(10),
               "d",
               "zzzx".repeat(10)));
+  String tuning = "";
   SitePolicy policyOfD = SitePolicy.builder().approval(SitePolicy.Approval.STEWARD).build();
 
   @AfterEach
@@ -73,7 +74,7 @@ abstract class Consortium extends VirtualFederation {
   }
 
   void begin(String keys) throws IOException {
-    begin("job", "from: tiny, head: {pooling: mean}", "x, y, z", keys);
+    begin("job", "from: tiny, head: {pooling: mean}" + tuning, "x, y, z", keys);
   }
 
   void begin(String name, String model, String classes, String keys) throws IOException {

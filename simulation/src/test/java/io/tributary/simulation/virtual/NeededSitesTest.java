@@ -14,6 +14,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
 class NeededSitesTest extends Consortium {
+  NeededSitesTest() {
+    tuning =
+        ", tuning: {kind: head-only}"; // it has no second solve that could make up for a late site
+  }
+
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -54,6 +59,7 @@ class NeededSitesTest extends Consortium {
 
   @ParameterizedTest
   @CsvSource({"xy, ''", "xz, 'round: {quorum: 2}'", "xz, 'round: {start-wait-millis: 600000}'"})
+  @Tag("release")
   void noJobWaitsLongThatHasAllItsClassesOrStatesAQuorumOrAWait(String ofD, String keys)
       throws IOException {
     labels.put("d", ofD.repeat(10));
@@ -95,6 +101,7 @@ class NeededSitesTest extends Consortium {
   }
 
   @Test
+  @Tag("release")
   void aPrivateJobWaitsForAnAbsentSiteOnceItsNoisyCountsLackAClass() throws IOException {
     policyOfD = SitePolicy.DEFAULT;
     deployed = true;
@@ -117,6 +124,7 @@ class NeededSitesTest extends Consortium {
   }
 
   @Test
+  @Tag("release")
   void aSiteThatIsLateForTheMasksIsToldSo() throws IOException {
     begin("privacy: {masked: true}");
     time.advance(5_000);

@@ -147,6 +147,7 @@ class NextMonthTest extends Consortium {
   }
 
   @Test
+  @Tag("release")
   void aJobSaysWhichClassesItDropsOrMayForget() throws IOException {
     firstMonth("");
     begin("fewer", CONTINUED, "x, y", "sites: [a, b]");

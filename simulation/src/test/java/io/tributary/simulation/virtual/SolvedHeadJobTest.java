@@ -460,6 +460,7 @@ class SolvedHeadJobTest extends VirtualFederation {
   }
 
   @Test
+  @Tag("release")
   void theExchangesOfALargeHeadAreTheSameUnderMasksAndAfterARestart() throws IOException {
     withholdLosses();
     UnequalReviews.writeEncoder(directory, 256);

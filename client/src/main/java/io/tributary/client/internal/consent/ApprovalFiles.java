@@ -246,13 +246,18 @@ public final class ApprovalFiles {
     write(digest + ".read", new byte[0]);
   }
 
-  public synchronized void decideAs(
-      String who, Entry job, boolean approved, @Nullable String reason) {
+  public void decideAs(String who, Entry job, boolean approved, @Nullable String reason) {
     if (approved && !Files.exists(directory.resolve(job.digest() + ".read"))) {
       throw UserErrorException.refused(
           "job %s is not approved, because nobody has read it: first run `tributary client explain %s --config FILE`"
               .formatted(job.name(), job.digest().substring(0, SHORT_DIGITS)));
     }
+    decide(who, job, approved, reason);
+  }
+
+  /** The same without the reading, for a finished job that the policy had let in. */
+  public synchronized void decide(
+      String who, Entry job, boolean approved, @Nullable String reason) {
     // Work begins only after the line "approved", and has stopped before the line "refused".
     Object[] facts = {
       "name",

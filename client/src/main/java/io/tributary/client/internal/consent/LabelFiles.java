@@ -60,7 +60,13 @@ public final class LabelFiles {
     if (!labels.equals(read(digest + FOUND))) {
       write(digest + FOUND, labels);
     }
-    labels.values().removeIf(records -> records < policy.leastCell());
+    if (labels.values().removeIf(records -> records < policy.leastCell())
+        && Boolean.TRUE.equals(policy.sendLabels())) {
+      LoggerFactory.getLogger(LabelFiles.class)
+          .warn(
+              "job={} lacks labels with fewer records than policy.least-cell, whose names are not sent: map them by data.labels, or tell the operator yourself",
+              job);
+    }
     if (Boolean.TRUE.equals(policy.sendLabels()) && !sent(digest).containsAll(labels.keySet())) {
       release("policy.send-labels", digest, job, labels);
     }

@@ -139,7 +139,7 @@ public final class NeededSites {
     }
     week.runWhile(needed.isPresent(), Duration.between(clock.instant(), end).toMillis());
     return needed
-        .map(why -> why + ". It goes on without them at " + end.truncatedTo(ChronoUnit.SECONDS))
+        .map(why -> why + ". The job stops waiting at   " + end.truncatedTo(ChronoUnit.SECONDS))
         .or(
             () ->
                 postponed.map(

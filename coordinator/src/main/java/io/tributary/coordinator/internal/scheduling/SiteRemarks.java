@@ -162,6 +162,14 @@ final class SiteRemarks {
                   reason);
       LOG.warn("{}", news);
       audit.get().event("withdrawn", job.name(), news);
+    } else {
+      audit
+          .get()
+          .event(
+              "reapproved",
+              job.name(),
+              "Site %s has approved job %s again, which ends its withdrawal."
+                  .formatted(site, job.name()));
     }
   }
 

@@ -132,10 +132,11 @@ public final class ModelNotes {
     return senders.isEmpty()
         ? Optional.empty()
         : Optional.of(
-            "The job lacks labels that %s sent: %s. A clone adds them to the classes: `tributary job clone %s --name NEW`."
+            "The job lacks labels that %s sent: %s. A clone adds them to the classes: `tributary job clone %s --name NEW`.%s"
                 .formatted(
                     Attendance.names(senders),
                     JobClasses.listed(remarks.labels(job.runId())),
-                    job.name()));
+                    job.name(),
+                    job.state().isEnded() ? "" : " Stop this job first."));
   }
 }
