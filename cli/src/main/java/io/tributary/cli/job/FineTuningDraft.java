@@ -11,11 +11,14 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
 import io.tributary.common.head.ClassMatch;
+import io.tributary.common.history.Histories;
 import io.tributary.common.job.DataRules;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.tags.TagSet;
+import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
+import io.tributary.training.pretrained.internal.heads.TaskHead;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -130,13 +133,24 @@ public final class FineTuningDraft {
         + (sites == null ? "" : "round: {cohort: " + sites + "}  # how many sites\n");
   }
 
-  /** Returns the classes of a model directory of ours; none for any other model. */
+  /** Returns the classes of a model or an export in a directory; none for any other model. */
   private static List<String> earlierClasses(String model) {
-    ModelDirectory ours =
-        model != null && new File(model).isDirectory() ? ModelDirectory.at(Path.of(model)) : null;
-    return ours != null && Files.exists(ours.path().resolve(ModelDirectory.DESCRIPTION_FILE))
-        ? Objects.requireNonNullElse(ours.description().classes(), List.of())
-        : List.of();
+    if (model == null || !new File(model).isDirectory()) {
+      return List.of();
+    }
+    ModelDirectory ours = ModelDirectory.at(Path.of(model));
+    if (Files.exists(ours.path().resolve(ModelDirectory.DESCRIPTION_FILE))) {
+      return Objects.requireNonNullElse(ours.description().classes(), List.of());
+    }
+    // The classes of a checkpoint from outside, such as ImageNet's, are seldom wanted.
+    return Stream.of("config.json", "base_config.json")
+        .map(Path.of(model)::resolve)
+        .filter(file -> Files.exists(file) && Histories.ofExport(Path.of(model)).isPresent())
+        .findFirst()
+        .map(HuggingFaceConfig::read)
+        .flatMap(TaskHead::stated)
+        .map(TaskHead::classes)
+        .orElse(List.of());
   }
 
   /**

@@ -84,7 +84,7 @@ final class JobNewCommand extends Verb {
       paramLabel = "NAME",
       description =
           "For texts and images: the pretrained model to fine-tune, by its name on the Hugging Face hub"
-              + " or its directory. Default: "
+              + " or its directory, which may be an earlier result. Default: "
               + FineTuningDraft.DEFAULT_MODEL
               + ", for images "
               + ImageDraft.DEFAULT_MODEL

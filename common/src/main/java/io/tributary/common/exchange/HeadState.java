@@ -1,6 +1,7 @@
 package io.tributary.common.exchange;
 
 import io.tributary.common.head.Coefficients;
+import io.tributary.common.head.HeadShape;
 import io.tributary.common.head.HeadSolver;
 import io.tributary.common.head.HeadSums;
 import io.tributary.common.head.StoredFields;
@@ -92,7 +93,12 @@ public final class HeadState implements SolverState {
   /** Returns what follows the model of a sequence. After the last round, that is one too many. */
   public Stage after(int sequence) {
     Stage next = stageAfter(sequence);
-    return next.isExchange() ? next.withOffsets(solver.offsets(), solver.standardization()) : next;
+    HeadShape shape = Exchanges.layer(job).shape();
+    // Adapters would push absent classes down too. Only a softmax with biases leaves them out by
+    // itself.
+    return next.isExchange() || shape.loss() != HeadShape.Loss.SOFTMAX || !shape.hasBias()
+        ? next.withOffsets(solver.offsets(), solver.standardization())
+        : next;
   }
 
   /** Returns the outputs without a training record, once a head is solved. */

@@ -15,7 +15,7 @@ import java.util.List;
  * @param round of the job; 0 while the head is solved before the first
  * @param exchange of the current solve, from 1; 0 for training
  * @param standardization of the vectors in a noisy or continued exchange; else empty
- * @param offsets of the logits, in an exchange of a continued head; else empty
+ * @param offsets of the logits, under a continued head; else empty
  */
 public record Stage(
     Kind kind, int round, int exchange, List<Float> standardization, List<Float> offsets) {
@@ -58,7 +58,7 @@ public record Stage(
     return others.isEmpty() ? this : new Stage(kind, round, exchange, along.values(), others);
   }
 
-  /** Returns the parameters with which a site computes its sums. */
+  /** Returns the parameters with which a site computes its sums, or trains its adapters. */
   public float[] shifted(JobSpec job, float[] parameters) {
     if (offsets.isEmpty()) {
       return parameters;

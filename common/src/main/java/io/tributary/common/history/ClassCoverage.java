@@ -31,6 +31,13 @@ public record ClassCoverage(
     unscored = List.copyOf(unscored);
   }
 
+  /**
+   * Returns the sentence for a job that leaves out these classes of its start, if there are any.
+   */
+  public static List<String> dropping(List<String> classes) {
+    return new ClassCoverage(0, List.of(), List.of(), classes, List.of(), false, false).sentences();
+  }
+
   /** Says what a user of the model must know; nothing if all classes were trained and scored. */
   public List<String> sentences() {
     List<String> all = new ArrayList<>();

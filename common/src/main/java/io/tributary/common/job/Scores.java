@@ -231,7 +231,11 @@ public record Scores(
           + (byClass == null || byClass.isEmpty() || byClass.size() > SHOWN_CLASSES
               ? ""
               : byClass.stream()
-                  .map(each -> each.name() + " " + shown(each.f1()))
+                  .map(
+                      each ->
+                          each.name()
+                              + " "
+                              + (each.support() == 0 && entities == null ? "-" : shown(each.f1())))
                   .collect(Collectors.joining(", ", " (", ")")))
           + (accuracyInterval == null ? "" : "; accuracy " + shown(accuracy, accuracyInterval))
           + (auc == null ? "" : "; mean AUC " + shown(auc, aucInterval) + aucByLabel());

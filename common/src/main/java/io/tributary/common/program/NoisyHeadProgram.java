@@ -80,10 +80,9 @@ public record NoisyHeadProgram(JobSpec job) implements RoundProgram {
     NoisyHeadSolver solver = newSolver();
     new SolverCheckpoint(job, checkpoint, stateOf(solver)).load();
     if (next.isExchange()) {
-      next =
-          next.asking(solver.query(), solver.standardization().values())
-              .withOffsets(solver.offsets(), solver.standardization());
+      next = next.asking(solver.query(), solver.standardization().values());
     }
+    next = next.withOffsets(solver.offsets(), solver.standardization());
     boolean endsSolve = schedule.unitsOf(sequence) > 0 && next.exchange() <= 1;
     return new Position(
         step(sequence + 1, next),

@@ -9,7 +9,11 @@ import io.tributary.common.base.JobMethod;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.head.ClassMatch;
+import io.tributary.common.history.ClassCoverage;
+import io.tributary.common.history.Histories;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.JobClasses;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDirectory;
@@ -46,6 +50,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -114,6 +119,15 @@ public final class ScenarioRun {
   private Optional<Path> startOf(JobSpec resolved) {
     return Optional.ofNullable(scenario.initialWeights)
         .or(() -> CachedStarts.find(resolved).map(ModelDirectory::path));
+  }
+
+  /** The result says this too, but by then the training is done. */
+  private void warnOfStart(JobSpec resolved, ModelDirectory start) {
+    JobClasses classes = new JobClasses(resolved);
+    List<String> earlier =
+        classes.namesOf(Objects.requireNonNullElse(start.description().classes(), List.of()));
+    ClassCoverage.dropping(ClassMatch.beside(earlier, classes.names())).forEach(listener::warning);
+    Histories.of(start).withdrawalWarnings().forEach(listener::warning);
   }
 
   private void warn(String warning) {
@@ -266,6 +280,9 @@ public final class ScenarioRun {
     }
 
     JobMethod.warnings(written.orElseThrow(), options.job()).forEach(this::warn);
+    Optional.ofNullable(options.initialWeights())
+        .map(ModelDirectory::new)
+        .ifPresent(start -> warnOfStart(stated, start));
     DataWarnings.tell(options.data().warnings(options), listener::warning);
 
     Map<String, List<String>> refusals = AnalysisPreview.check(options, this::warn);

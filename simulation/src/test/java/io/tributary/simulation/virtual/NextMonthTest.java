@@ -13,6 +13,9 @@ import io.tributary.common.audit.Audit;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.exchange.Stage;
+import io.tributary.common.head.LastLayer;
 import io.tributary.common.history.Histories;
 import io.tributary.common.history.TrainingJob;
 import io.tributary.common.job.JobSpec;
@@ -21,12 +24,14 @@ import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.Json;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.ledger.JobRow;
+import io.tributary.coordinator.ledger.ModelRow;
 import io.tributary.coordinator.store.StoredFallbacks;
 import io.tributary.coordinator.store.StoredRemarks;
 import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
 import io.tributary.training.jobs.JobChanges;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -231,5 +236,43 @@ class NextMonthTest extends Consortium {
     time.advance(5_000);
     assertThat(new StoredRemarks(directory).labels(row().runId()))
         .isEqualTo(sends ? List.of("z") : List.of());
+  }
+
+  @Test
+  void adaptersTrainWithoutAnAbsentLabel() throws IOException {
+    firstMonth("objective: multi-label");
+    List<Stage> stages = new ArrayList<>();
+    passes =
+        (site, message) -> !message.hasTaskOffer() || stages.add(Stage.of(message.getTaskOffer()));
+    begin("next", CONTINUED, "x, y, z", "sites: [a, b, c], objective: multi-label");
+    completes("next");
+
+    assertThat(stages)
+        .filteredOn(stage -> stage.kind() == Stage.Kind.TUNING)
+        .extracting(Stage::offsets)
+        .containsOnly(List.of(0f, 0f, -30f));
+  }
+
+  @Test
+  void aPrivateMonthTrainsAdaptersUnderOffsetsThatNeverReachTheModel() throws IOException {
+    firstMonth("");
+    begin(
+        "next",
+        CONTINUED,
+        "x, y, z",
+        "sites: [a, b, c], privacy: {protect: record, epsilon: 8, delta: 0.00001}");
+    until(() -> ledger.records(row().runId()).size() == 2);
+    List<ModelRow> solved = ledger.models(row().runId());
+    completes("next");
+
+    LastLayer layer = Exchanges.layer(row().spec());
+    List<float[]> both = new ArrayList<>();
+    for (ModelRow each :
+        ledger.models(row().runId()).subList(solved.size() - 1, solved.size() + 1)) {
+      both.add(
+          model("next").weights(Kinds.with(model("next").description(), "digest", each.digest())));
+    }
+    assertThat(both.get(1)).isNotEqualTo(both.get(0));
+    assertThat(layer.read(both.get(1))).isEqualTo(layer.read(both.get(0)));
   }
 }

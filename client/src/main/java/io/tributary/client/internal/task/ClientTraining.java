@@ -144,9 +144,10 @@ public final class ClientTraining {
     if (stored.isPresent()) {
       return stored.get();
     }
-    float[] weights = weights(model);
+    float[] offered = weights(model);
+    float[] weights = order.stage().shifted(order.terms().job(), offered);
     if (guardsRepeats && !payload.hasNoise()) {
-      repeats.requireNone(order, () -> digest(weights));
+      repeats.requireNone(order, () -> digest(offered));
     }
     if (payload == Payload.UPDATE) {
       keepScaling(order);
@@ -158,7 +159,7 @@ public final class ClientTraining {
         return ticket.get();
       }
     }
-    MaskedRound masks = order.masking() == null ? null : masks(order, weights);
+    MaskedRound masks = order.masking() == null ? null : masks(order, offered);
     Answer answer =
         switch (payload) {
           case UPDATE -> update(order, masks, weights, control);
@@ -256,10 +257,7 @@ public final class ClientTraining {
     boolean census = order.stage().isCensus();
     HeadShape shape = Exchanges.layer(job).shape();
     long[] words =
-        trainer.headSums(
-            new EvaluationTask(job, order.id().round(), order.stage().shifted(job, weights)),
-            census,
-            control);
+        trainer.headSums(new EvaluationTask(job, order.id().round(), weights), census, control);
     if (job.masksUpdates() && !storage.isSimulated()) {
       storage.requireSameRecords(order, words[HeadSums.wordCount(shape, census)]);
     }

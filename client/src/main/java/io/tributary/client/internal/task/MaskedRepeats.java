@@ -141,7 +141,9 @@ final class MaskedRepeats {
                     .formatted(
                         run,
                         job.model().initialWeights() == null
-                            ? " (`job clone " + jobOf(run) + " --from-head`)"
+                            ? " (another seed for a network, or `job clone "
+                                + jobOf(run)
+                                + " --from-head`)"
                             : "",
                         REMEDIES));
   }

@@ -77,8 +77,7 @@ final class NoisyAnswers {
     int units = plan.schedule().unitsOf(order.id().round());
     double sigma = plan.ownSigma() / Math.sqrt(units);
     double[] noisy =
-        new PrivateWork(order.id().round(), order.stage(), sigma, 0)
-            .run(terms, order.stage().shifted(job, weights), control);
+        new PrivateWork(order.id().round(), order.stage(), sigma, 0).run(terms, weights, control);
     // Others rely on shared noise, so no weight may shrink it.
     boolean shared = Exchanges.shareNoise(job);
     boolean byClass = !shared && job.objective() == Objective.CLASSIFICATION;

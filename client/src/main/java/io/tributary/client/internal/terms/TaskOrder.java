@@ -57,6 +57,7 @@ public record TaskOrder(
     HeadShape shape = Exchanges.layer(job).shape();
     if (!offered.offsets().isEmpty()
         && (offered.offsets().size() != shape.outputs()
+            || offered.kind() == Stage.Kind.TRAINING
             || offered.standardization().size() != shape.width() + 1)) {
       throw new TaskRefusedException("the task's logit offsets do not fit the job's head");
     }
@@ -89,7 +90,7 @@ public record TaskOrder(
             ? offered.isExchange()
                 && offered.isCensus() == planned.isCensus()
                 && offered.standardization().size() == Exchanges.layer(job).shape().width() + 1
-            : offered.equals(planned);
+            : new Stage(offered.kind(), offered.round(), offered.exchange()).equals(planned);
     if (!fits) {
       throw new TaskRefusedException("the task is not step " + id.round() + " of this job");
     }
