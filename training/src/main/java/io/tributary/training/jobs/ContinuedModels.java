@@ -67,7 +67,8 @@ final class ContinuedModels {
     TransformerConfig model = description.model();
     if (LastLayer.of(description.config()).isEmpty()
         || !hasTaskOf(model, description.classes())
-        || !keepsTuningOf(model)) {
+        || !keepsTuningOf(model)
+        || Histories.of(ours).showsNoTraining()) {
       return Optional.empty();
     }
     try {

@@ -499,7 +499,9 @@ public final class TaskAdmission implements JobExaminer {
   private Checked checked(String run, JobSpec job, boolean reloads) {
     try {
       objection(job).ifPresent(TaskAdmission::refuseFor);
-      repeat(job).ifPresent(TaskAdmission::refuseFor);
+      if (publishedRounds(run) == 0) { // later rounds start from other weights
+        repeat(job).ifPresent(TaskAdmission::refuseFor);
+      }
       requireRoom(job);
       if (reloads) {
         reload(job);
