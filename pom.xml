@@ -47,6 +47,8 @@
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.10</logback.version>
     <picocli.version>4.7.7</picocli.version>
+    <language-detector.version>0.6</language-detector.version>
+    <guava.version>33.4.8-jre</guava.version>
     <!-- The profile lint uses these three. -->
     <lint.skip>false</lint.skip>
     <javac.strict>-Werror</javac.strict>

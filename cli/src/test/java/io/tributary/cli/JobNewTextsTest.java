@@ -7,6 +7,8 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Drafts of fine-tuning jobs. */
 class JobNewTextsTest {
@@ -66,5 +68,23 @@ class JobNewTextsTest {
     here.write("notes/nodule/1.txt", "A round shadow.");
     here.write("notes/normal/1.txt", "Clear lungs.");
     assertThat(here.run(0, "job new --from ~notes")).contains("[normal, nodule]");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "German, Die Patientin kam mit starken Schmerzen in der Brust zu uns., Wir haben ihn nach drei Tagen ohne Beschwerden nach Hause entlassen.",
+    "Chinese, 这家酒店的房间非常干净而且服务人员很热情, 我们等了两个小时才吃到饭以后不会再来了",
+    ", The patient came to our ward with severe pain in her chest., We sent him home after three days without any further complaints."
+  })
+  void onlyAnotherLanguageGetsAMultilingualModel(String language, String one, String other)
+      throws IOException {
+    here.write("letters.csv", "text,label\n" + (one + ",a\n" + other + ",b\n").repeat(5));
+    assertThat(here.run(0, "job new --from ~letters.csv"))
+        .containsPattern(
+            language == null
+                ? "from: \\S*/all-MiniLM"
+                : "from: \\S*multilingual.*\\n.* are in " + language);
+    assertThat(here.run(0, "job new --from ~letters.csv --model some/model"))
+        .doesNotContain("multilingual");
   }
 }

@@ -18,6 +18,7 @@ import io.tributary.client.data.TableReading;
 import io.tributary.client.data.TextRows;
 import io.tributary.client.data.cells.LabelCells;
 import io.tributary.client.data.cells.Numeral;
+import io.tributary.client.train.internal.data.VocabularyFit;
 import io.tributary.common.analysis.FittedModel;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
@@ -286,6 +287,10 @@ final class PredictCommand extends Verb {
         });
   }
 
+  private void warnOf(VocabularyFit vocabulary) {
+    vocabulary.warning().ifPresent(warning -> err().println("warning: " + warning));
+  }
+
   private void warn(DataProblem warning) {
     err().println("warning: " + OneLine.of(warning.toString(), Integer.MAX_VALUE));
   }
@@ -313,6 +318,7 @@ final class PredictCommand extends Verb {
     try (TextTokenizer tokenizer = asked.openTokenizer();
         TextAnswers answers = new TextAnswers(asked, tokenizer, table, text)) {
       write(table, answers::of);
+      warnOf(answers.vocabulary);
     }
   }
 
@@ -331,6 +337,7 @@ final class PredictCommand extends Verb {
                 tokenizer,
                 new TagSet(classes))) {
       EntityAnswers answers = new EntityAnswers(asked, tagger);
+      VocabularyFit vocabulary = new VocabularyFit(tokenizer);
       NewOutput.text(
           out,
           out(),
@@ -340,6 +347,7 @@ final class PredictCommand extends Verb {
                 this::warn,
                 (file, line, row) -> {
                   try {
+                    vocabulary.add(row.text().text());
                     writer.write(answers.line(row));
                   } catch (IOException e) {
                     throw unwritable(e);
@@ -352,6 +360,7 @@ final class PredictCommand extends Verb {
           });
       LiveLine.finish();
       (out == null ? err() : out()).println(OneLine.of(answers.summary(), Integer.MAX_VALUE));
+      warnOf(vocabulary);
     }
   }
 

@@ -6,6 +6,7 @@ import io.tributary.client.data.Markup;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TaskColumns;
 import io.tributary.client.data.TextColumns;
+import io.tributary.client.train.internal.data.VocabularyFit;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.training.TextClassifier;
@@ -25,12 +26,14 @@ final class TextAnswers implements AutoCloseable {
   private final boolean pairs;
   private final TextInput.Encoder encoder;
   private final TextClassifier classifier;
+  final VocabularyFit vocabulary;
 
   /** Reads the stated columns, or with null those of the site's file or of usual names. */
   TextAnswers(
       AskedModel model, TextTokenizer tokenizer, Table table, @Nullable List<String> stated) {
     TextModelConfig config = model.description().textConfig();
     head = config.head();
+    vocabulary = new VocabularyFit(tokenizer);
     // A checkpoint does not say whether it was trained on pairs.
     boolean mayPair =
         head.pairs() != null
@@ -53,6 +56,7 @@ final class TextAnswers implements AutoCloseable {
   Answer of(String[] cells) {
     AnnotatedText text =
         AnnotatedText.ofColumns(columns.stream().map(at -> cells[at]).toList(), null, Markup.NONE);
+    vocabulary.add(text.text());
     TextInput input =
         pairs ? encoder.pair(text.first(), text.second()) : encoder.single(text.text());
     if (input.isEmpty()) {

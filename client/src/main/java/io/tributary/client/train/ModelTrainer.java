@@ -431,6 +431,11 @@ public final class ModelTrainer implements LocalTrainer {
   @Override
   public LocalEvaluation evaluate(EvaluationTask task, TaskControl control) {
     List<SiteData> scored = data;
+    if (watch != null && task.round() == 0 && task.job().model().base() != null) {
+      Datasets.atSite(task.job(), scored.get(0), oneClass)
+          .vocabularyWarning()
+          .ifPresent(warning -> LOG.warn("job={} {}", task.job().name(), warning));
+    }
     Evaluation evaluation = evaluated(task.job(), task.weights(), control, true);
     lastAccuracy.remember(task.job(), scored, task.weights(), evaluation.accuracy());
     return reported(task.job(), evaluation);

@@ -37,8 +37,9 @@ export function control(field, saved) {
   const id = 'field-' + made++;
   const hint = el('p', {id: id + '-hint', class: 'hint'}, field.hint ?? '');
   const error = el('p', {id: id + '-error', class: 'bad', 'aria-live': 'polite'});
-  const list = el('datalist', {id: id + '-list'});
-  const shared = {name: field.key, 'aria-describedby': `${error.id} ${hint.id}`, list: field.offers && field.type !== 'list' && list.id};
+  const suggested = field.type === 'text' ? field.choices ?? [] : [];
+  const list = el('datalist', {id: id + '-list'}, ...suggested.map(({value, label}) => el('option', {value, label: `${value} (${label})`})));
+  const shared = {name: field.key, 'aria-describedby': `${error.id} ${hint.id}`, list: (field.offers || suggested.length > 0) && field.type !== 'list' && list.id};
   const hasRows = field.type === 'columns' || field.type === 'features';
   const {element, read, boxes} = hasRows
     ? columns(field, shared, Array.isArray(saved) ? saved : [{}])

@@ -14,7 +14,10 @@
       label: Base model
       type: text
       value: sentence-transformers/all-MiniLM-L6-v2
-      hint: Its name on the Hugging Face hub. The coordinator fetches it, and sends it to the sites.
+      hint: Its name on the Hugging Face hub. This one reads English; for other languages take sentence-transformers/paraphrase-multilingual-MiniLM-L12-v2.
+      choices:
+        - {value: sentence-transformers/all-MiniLM-L6-v2, label: English}
+        - {value: sentence-transformers/paraphrase-multilingual-MiniLM-L12-v2, label: some fifty languages}
     - key: objective
       label: Task
       type: choice

@@ -250,6 +250,11 @@ public abstract class Dataset {
     return List.of();
   }
 
+  /** Warns if the base model's tokenizer does not know much of the texts. */
+  public Optional<String> vocabularyWarning() {
+    return Optional.empty();
+  }
+
   /** Lists the further problems of a job without DP-SGD. */
   public abstract List<DataProblem> findings();
 

@@ -20,8 +20,10 @@ import io.tributary.common.runtime.Derived;
 import io.tributary.common.usage.Require;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.RecordExamples;
+import io.tributary.training.pretrained.BaseTokenizers;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -149,7 +151,7 @@ abstract class TextData extends SequenceData {
   @Override
   public List<DataProblem> findings() {
     Fit fit = fit();
-    List<String> found = new ArrayList<>();
+    List<String> found = new ArrayList<>(vocabularyWarning().stream().toList());
     if (!fit.absentClasses().isEmpty()) {
       found.add(
           "classes of the job that no text here has: " + DataProblems.some(fit.absentClasses()));
@@ -168,5 +170,26 @@ abstract class TextData extends SequenceData {
               + " texts judge while copies of them are trained on: scores look better than they are");
     }
     return withWarnings(List.of(), found);
+  }
+
+  @Override
+  public Optional<String> vocabularyWarning() {
+    if (model.base() == null
+        || data.conversations().isPresent()
+        || BaseFiles.find(model.base()).isEmpty()) {
+      return Optional.empty();
+    }
+    return BaseTokenizers.with(
+        model.base(),
+        tokenizer -> {
+          VocabularyFit fit = new VocabularyFit(tokenizer);
+          TextSample.of(data.texts(), VocabularyFit.MAX_TEXTS).forEach(fit::add);
+          return fit.warning();
+        });
+  }
+
+  @Override
+  List<String> privacyWarnings() {
+    return vocabularyWarning().stream().toList();
   }
 }
