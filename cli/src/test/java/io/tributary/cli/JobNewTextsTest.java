@@ -51,6 +51,27 @@ class JobNewTextsTest {
   }
 
   @Test
+  void textFilesWithoutLabelsGetALanguageModel() throws IOException {
+    here.write("notes/north.txt", "She came in the morning.");
+    here.write("notes/south.txt", "He left at night.");
+    assertThat(here.run(0, "job new --from ~notes")).contains("objective: language-model");
+    assertThat(here.run(0, "job new --from ~notes/north.txt --model some/model --sites 3"))
+        .contains("objective: language-model", "from: some/model}", "cohort: 3");
+    assertThat(here.run(2, "job new --from ~notes --objective classification"))
+        .contains("have no label");
+  }
+
+  @Test
+  void aColumnGetsALanguageModelOnlyOnRequest() throws IOException {
+    here.write("a.csv", "body,kind\n" + Workspace.reviews("film", 10, "%s,%s"));
+    String command = "job new --from ~a.csv --text body";
+    assertThat(here.run(2, command)).contains("--label");
+    assertThat(here.run(0, command + " --objective language-model")).contains("SmolLM2");
+    assertThat(here.run(2, command + " --objective language-model --label kind"))
+        .contains("leave them out");
+  }
+
+  @Test
   void whatMakesNoJobIsRefused() throws IOException {
     here.write("names.csv", "text,label\none,Ann\ntwo,Bob\nthree,Cy\n");
     assertThat(here.run(2, "job new --from ~names.csv"))

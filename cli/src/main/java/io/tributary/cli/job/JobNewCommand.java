@@ -32,7 +32,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "new",
     description =
-        "Draft a job from one table, from labelled texts or images, from conversations, or from statistics. Read it before you submit it.",
+        "Draft a job from one table, from labelled texts or images, from plain text or conversations, or from statistics. Read it before you submit it.",
     footer = {
       "",
       "Examples:",
@@ -88,7 +88,7 @@ final class JobNewCommand extends Verb {
               + FineTuningDraft.DEFAULT_MODEL
               + ", for images "
               + ImageDraft.DEFAULT_MODEL
-              + ", or for conversations "
+              + ", or for plain text and conversations "
               + ChatDraft.DEFAULT_MODEL
               + ".")
   private String model;
@@ -97,7 +97,7 @@ final class JobNewCommand extends Verb {
       names = "--objective",
       paramLabel = "NAME",
       description =
-          "For texts and images: classification, token-classification, multi-label or regression. Default: by the labels.")
+          "For texts and images: classification, token-classification, multi-label, regression or language-model. Default: by the labels.")
   private Objective objective;
 
   @Option(
@@ -139,6 +139,7 @@ final class JobNewCommand extends Verb {
           new AnalysisDraft(tables.read(from), analysis, this::warn).job(label, name, sites),
           "its columns and values come from your table.");
     }
+    FineTuningDraft.Wanted wanted = new FineTuningDraft.Wanted(objective, pairs, label);
     if (from != null && textColumns == null) {
       Optional<ImageCorpus> images = images();
       if (images.isPresent()) {
@@ -147,7 +148,7 @@ final class JobNewCommand extends Verb {
             ImageDraft.of(
                 images.get(),
                 from,
-                new FineTuningDraft.Wanted(objective, pairs, label),
+                wanted,
                 model,
                 name,
                 sites,
@@ -163,15 +164,14 @@ final class JobNewCommand extends Verb {
             ChatDraft.of(corpus, from, model, name, sites),
             "its context length comes from your conversations.");
       }
+      if (LanguageModelDraft.isWanted(corpus, wanted)) {
+        return write(
+            LanguageModelDraft.of(corpus, from, model, name, sites),
+            "it may tell the name and the language of your texts.");
+      }
       if (asksForTexts || source.text() != null || corpus.isPlainlyTexts()) {
         return write(
-            FineTuningDraft.of(
-                corpus,
-                from,
-                new FineTuningDraft.Wanted(objective, pairs, label),
-                model,
-                name,
-                sites),
+            FineTuningDraft.of(corpus, from, wanted, model, name, sites),
             "its classes or its scaling come from your texts.");
       }
     }
