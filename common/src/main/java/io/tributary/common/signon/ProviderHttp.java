@@ -19,8 +19,11 @@ import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLHandshakeException;
@@ -83,29 +86,32 @@ final class ProviderHttp {
     connection.setRequestProperty("Connection", "close");
     request.getHeaderMap().forEach((name, all) -> connection.setRequestProperty(name, all.get(0)));
 
-    // A socket's timeout begins anew with each byte, so it does not end an answer that drips.
-    CompletableFuture<Boolean> inTime =
-        new CompletableFuture<Boolean>()
-            .completeOnTimeout(false, limit.toMillis(), TimeUnit.MILLISECONDS);
-    var unused =
-        inTime.thenAccept(
-            done -> {
-              if (!done) {
-                Daemons.start("sign-on-cut", connection::disconnect);
-              }
-            });
+    // A socket's timeout begins anew with each byte, so it does not end an answer that drips. Even
+    // disconnecting can wait for such an answer, so only other threads touch the connection.
+    CompletableFuture<HTTPResponse> answer =
+        new CompletableFuture<HTTPResponse>().orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS);
+    Daemons.start(
+        "sign-on-request",
+        () -> {
+          try {
+            HTTPResponse response = exchange(connection, request.getBody(), answer);
+            connection.disconnect();
+            answer.complete(response);
+          } catch (IOException | RuntimeException e) { // a connection that is cut may throw either
+            answer.completeExceptionally(e);
+          }
+        });
     try {
-      return exchange(connection, request.getBody(), inTime);
-    } catch (IOException | RuntimeException e) { // a connection that is cut may throw either
-      throw new IOException(inTime.isDone() ? tooSlow() : explain(e), e);
-    } finally {
-      inTime.complete(true);
-      connection.disconnect();
+      return answer.join();
+    } catch (CompletionException e) {
+      Daemons.start("sign-on-cut", connection::disconnect);
+      Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
+      throw new IOException(explain(cause), cause);
     }
   }
 
   private static HTTPResponse exchange(
-      HttpURLConnection connection, @Nullable String body, CompletableFuture<Boolean> inTime)
+      HttpURLConnection connection, @Nullable String body, CompletableFuture<?> answer)
       throws IOException {
     if (body != null) {
       connection.setDoOutput(true);
@@ -123,7 +129,7 @@ final class ProviderHttp {
     byte[] piece = new byte[8 << 10];
     for (int length = 0; in != null && length >= 0; length = in.read(piece)) {
       received.write(piece, 0, length);
-      if (inTime.isDone()) {
+      if (answer.isDone()) {
         throw new SocketTimeoutException();
       }
       if (received.size() > MAX_BYTES) {
@@ -134,8 +140,8 @@ final class ProviderHttp {
     return response;
   }
 
-  private String explain(Exception failure) {
-    if (failure instanceof SocketTimeoutException) {
+  private String explain(Throwable failure) {
+    if (failure instanceof SocketTimeoutException || failure instanceof TimeoutException) {
       return tooSlow();
     }
     if (failure instanceof UnknownHostException) {
