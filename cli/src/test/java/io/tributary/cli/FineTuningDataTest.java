@@ -194,11 +194,19 @@ class FineTuningDataTest {
     work.writeReviews("sites/west.csv", "tea");
     job("from: tiny", ", data: {classes: [GOOD, BAD]}");
     double loss = work.json(SIMULATE + "first").path("finalLoss").asDouble();
+    assertThat(JobFiles.read(job("from: first", ", data: {classes: [BAD, GOOD]}")).data().classes())
+        .containsExactly("BAD", "GOOD");
     assertThat(JobFiles.read(job("from: first", ", data: {classes: [bad, good]}")).data().classes())
         .containsExactly("good", "bad");
     assertThat(work.json(SIMULATE + "second").path("initialLoss").asDouble())
         .isCloseTo(loss, within(1e-4));
     assertThat(work.run(0, "model export --model ~second --format peft --out ~adapter"))
+        .doesNotContain("--model first");
+
+    // Adapters of another rank need the first job's merged model as their base.
+    job("from: first, tuning: {kind: lora, rank: 3}", "");
+    work.json(SIMULATE + "third");
+    assertThat(work.run(0, "model export --model ~third --format peft --out ~other"))
         .contains("--model first --format safetensors");
   }
 

@@ -203,7 +203,8 @@ class FineTuningDefaultsTest {
         here.write(
             "case.yaml",
             "{name: a, rounds: 1, model: {from: first}, data: {classes: [GOOD, BAD]}}");
-    JobSpec kept = JobFiles.read(file);
+    JobSpec kept = StatedJobs.withMergedBase(StatedJobs.read(file)).resolve(() -> 2).job();
+    assertThat(continued(file, kept)).isEqualTo(kept).isNotEqualTo(JobFiles.read(file));
     JobSpec newHead =
         Kinds.with(
             withBase(kept, "classifier", false),

@@ -189,8 +189,27 @@ final class ContinuedModels {
             Pretrained.Tokens.NONE,
             CachedStarts.keep(start, history));
     return stated
-        .on(job.classes() == null ? read : read.withClasses(job.classes()))
+        .on(
+            job.classes() == null
+                ? read
+                : read.withClasses(
+                    classesAfter(new TaskHead(model.head().kind(), description.classes()))))
         .startingFrom(model);
+  }
+
+  /**
+   * The same classes in another spelling keep the head's order, as job files of releases expect.
+   */
+  private List<String> classesAfter(TaskHead trained) {
+    return job.classes().containsAll(trained.classes())
+        ? job.classes()
+        : TaskHead.chosen(
+                trained.kind(),
+                job.classes(),
+                Optional.of(trained),
+                /* encoder= */ true,
+                /* matchesByName= */ true)
+            .classes();
   }
 
   private static int positions(BaseModel base) {
