@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.certs.CertificateAuthority;
+import io.tributary.common.algorithm.LocalTraining.Head;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.CoordinatorServer;
@@ -97,17 +99,18 @@ class StatedKeysTest {
   }
 
   @Test
-  void aCloneFromTheHeadKeepsItsTensorsAndItsSolvedHeadUntilItsDataChanges() throws IOException {
+  void aCloneFromTheHeadKeepsItsTensorsAndContinuesItsHeadOnOtherDataToo() throws IOException {
     here.run(0, "simulate --job ~job.yaml --data ~sites --rounds 1 --out ~run");
     try (CoordinatorServer server = serve("run/coordinator")) {
       here.run(0, "job clone first --name same --from-head" + CONFIG);
       JobSpec same = server.jobs().spec("same").join();
       assertThat(same.modelConfig()).isEqualTo(read(draft).modelConfig());
-      assertThat(same.local()).isEqualTo(read(draft).local());
+      assertThat(same.local()).isEqualTo(Kinds.with(read(draft).local(), "head", Head.CONTINUED));
 
       assertThat(
               here.run(0, "job clone first --name other --from-head --set dataset=next" + CONFIG))
-          .contains("because the job states model.initial-weights");
+          .doesNotContain("weaker", "because the job states model.initial-weights");
+      assertThat(server.jobs().spec("other").join().local()).isEqualTo(same.local());
       assertThat(here.run(0, "job clone same --name noisy" + SET_PRIVATE + CONFIG))
           .contains("solves the head")
           .doesNotContain("weaker", "keeps the defaults");
