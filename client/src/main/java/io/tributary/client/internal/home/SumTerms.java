@@ -41,7 +41,7 @@ public record SumTerms(
         order.terms().job(), order.masking() == null ? null : order.masking().members().names());
   }
 
-  /** Of a job that has no members yet, if it gets those of an earlier run. */
+  /** Returns the terms that a new job would have with the same sites as an earlier run. */
   public static SumTerms withSitesOf(SumTerms earlier, JobSpec job) {
     return of(
         job,
@@ -50,7 +50,7 @@ public record SumTerms(
             : earlier.sites.stream().map(SiteName::new).toList());
   }
 
-  /** Of a job with these members; null without masks. */
+  /** Returns the terms of a job with these members, which are null if it masks no updates. */
   static SumTerms of(JobSpec job, List<SiteName> members) {
     // A site that is no member refuses such a job, and members open no sum below the quorum.
     boolean fixed =
