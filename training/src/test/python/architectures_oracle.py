@@ -39,6 +39,7 @@ MODELS = {
     "bert": (hf.AutoModel, BLOCKS),
     "distilbert": (hf.AutoModelForMaskedLM, {**SIZES, "hidden_dim": 48}),
     "roberta": (hf.AutoModelForMaskedLM, {**BLOCKS, "type_vocab_size": 1}),
+    "camembert": (hf.AutoModelForMaskedLM, {**BLOCKS, "type_vocab_size": 1}),
     "xlm-roberta": (hf.AutoModel, {**BLOCKS, "type_vocab_size": 1}),
 }
 QLORA = {"load_in_4bit": True, "bnb_4bit_quant_type": "nf4", "bnb_4bit_use_double_quant": True}

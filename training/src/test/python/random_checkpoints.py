@@ -14,6 +14,8 @@ from transformers.convert_slow_tokenizer import TikTokenConverter
 SIZES = {"vocab_size": 300, "hidden_size": 32, "num_hidden_layers": 2, "num_attention_heads": 4}
 BERT = {**SIZES, "intermediate_size": 48}
 ROBERTA = {**BERT, "type_vocab_size": 1, "max_position_embeddings": 514}
+SPECIAL_IDS = {f"{role}_token_id": 0 for role in ("pad", "bos", "eos", "cls", "sep")}
+MODERNBERT = {**BERT, **SPECIAL_IDS, "num_hidden_layers": 4, "local_attention": 16}
 DISTILBERT = {**SIZES, "hidden_dim": 48}
 LLAMA = {**BERT, "num_key_value_heads": 2}
 QWEN3 = {**LLAMA, "head_dim": 16}
@@ -46,6 +48,10 @@ MODELS: dict[str, tuple[str, dict[str, Any]]] = {
     "roberta": ("RobertaForMaskedLM", ROBERTA),
     "roberta-vocabulary": ("RobertaForSequenceClassification", {**ROBERTA, **SEVERAL}),
     "xlm-r-tagger": ("XLMRobertaForTokenClassification", {**ROBERTA, **TAGS}),
+    "camembert": ("CamembertForMaskedLM", ROBERTA),
+    "modernbert": ("ModernBertForMaskedLM", {**MODERNBERT, "classifier_pooling": "mean"}),
+    "modernbert-bare": ("ModernBertModel", MODERNBERT),
+    "modernbert-tagger": ("ModernBertForTokenClassification", {**MODERNBERT, **TAGS}),
 }
 
 
@@ -77,9 +83,10 @@ def tokenizer_of(family: str) -> Any:
         return llama3_tokenizer()
     if family == "roberta":
         return hf.RobertaTokenizer(**byte_pairs(*special))
-    if family == "xlm-roberta":
+    if family in ("xlm-roberta", "camembert"):
         pieces = [*special, "▁", "▁the", "he", *string.ascii_letters]
-        return hf.XLMRobertaTokenizer(vocab=[(piece, -1 - i / 10) for i, piece in enumerate(pieces)])
+        unigram = hf.CamembertTokenizer if family == "camembert" else hf.XLMRobertaTokenizer
+        return unigram(vocab=[(piece, -1 - i / 10) for i, piece in enumerate(pieces)])
     if family.endswith("bert"):
         letters = [start + letter for start in ("", "##") for letter in string.ascii_lowercase]
         words = ["[PAD]", "[UNK]", "[CLS]", "[SEP]", "[MASK]", *letters]

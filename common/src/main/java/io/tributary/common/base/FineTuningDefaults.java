@@ -11,6 +11,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.job.internal.keys.JobKeys;
+import io.tributary.common.model.Architecture;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TransformerConfig;
@@ -23,6 +24,7 @@ import java.math.MathContext;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntSupplier;
@@ -61,6 +63,7 @@ public final class FineTuningDefaults {
     NOISY_HEAD(Release.F0BE87FC, Sites.NEWER),
     SOLVED_HEAD_2(Release.F0BE87FC, Sites.NEWER),
     CONTINUED_HEAD(Release.F0BE87FC, Sites.NEWER),
+    NATIVE_ENCODERS(Release.F0BE87FC, Sites.NEWER),
     ROUNDS_BY_SIZE(Release.F0BE87FC, Sites.ALL);
 
     /** The releases that read {@code model.from}, newest first. */
@@ -164,6 +167,21 @@ public final class FineTuningDefaults {
             && !stated.continuesHead()
         ? Optional.of("the job states model.initial-weights. To solve it, add local.head: solved")
         : Optional.empty();
+  }
+
+  /**
+   * Returns the checkpoint as described for the engine that the job and its initial weights need.
+   */
+  static Pretrained checkpoint(StatedJob stated) {
+    Pretrained read = Objects.requireNonNull(stated.pretrained());
+    boolean lacksBiases =
+        !read.model().biases()
+            && stated.keys().at("/model/tuning/kind").asText().equals("bias-only");
+    boolean needsPyTorch =
+        stated.start() != null
+            ? Architecture.of(stated.start()).isPresent()
+            : lacksBiases || !stated.takes(NewDefault.NATIVE_ENCODERS);
+    return needsPyTorch ? PyTorchEncoders.describe(read) : read;
   }
 
   /** Returns the pooling of a job that states none; null for the checkpoint's own. */

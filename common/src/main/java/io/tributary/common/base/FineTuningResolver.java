@@ -19,7 +19,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +37,7 @@ final class FineTuningResolver {
   private FineTuningResolver(StatedJob stated) {
     this.stated = stated;
     this.asked = stated.unresolved().orElseThrow();
-    this.checkpoint = Objects.requireNonNull(stated.pretrained());
+    this.checkpoint = FineTuningDefaults.checkpoint(stated);
     this.job = asked.keys.deepCopy();
   }
 

@@ -113,7 +113,10 @@ public record Pretrained(
       warnOnce(
           "model.head.pooling is %s, but the trained head of %s reads %s, so a new head starts from chance: leave the key out to keep the trained one"
               .formatted(chosen, model.base(), pooling));
-    } else if (stated == null && chosen == Pooling.FAMILY && embedsSentences) {
+    } else if (stated == null
+        && chosen == Pooling.FAMILY
+        && embedsSentences
+        && (model.variant().modernBert() == null || !model.variant().modernBert().meanPooling())) {
       warnOnce(
           "%s was trained to embed sentences, but this architecture's new head reads only the first token: model.head.pooling: mean may learn better, though it cannot be exported"
               .formatted(model.base()));

@@ -12,6 +12,8 @@ import io.tributary.common.config.Checks;
  * @param paddingPosition RoBERTa's padding token, which is also the row of its position; the other
  *     tokens count from the next row. Null where they count from 0
  * @param reluPooler whether the pooler ends in ReLU (DistilBERT), and not in tanh
+ * @param camembert true for CamemBERT, which computes as RoBERTa does; else null
+ * @param modernBert null in other families
  */
 public record BaseVariant(
     boolean inputBias,
@@ -19,7 +21,30 @@ public record BaseVariant(
     Integer headWidth,
     RotaryBands rotaryBands,
     Integer paddingPosition,
-    boolean reluPooler) {
+    boolean reluPooler,
+    Boolean camembert,
+    ModernBert modernBert) {
+  /**
+   * What ModernBERT adds (Warner et al., 2024).
+   *
+   * @param globalEvery every so many layers, from the first, attend to all tokens
+   * @param localRadius how far a token sees to each side in the other layers
+   * @param meanPooling whether its classifier reads the mean of the tokens, and not the first
+   */
+  public record ModernBert(
+      int globalEvery, int localRadius, double localRotaryBase, boolean meanPooling) {
+    /** Checks the sizes. */
+    public ModernBert {
+      Checks.atLeast("model.base.variant.modern-bert.global-every", globalEvery, 1);
+      Checks.range(
+          "model.base.variant.modern-bert.local-radius",
+          localRadius,
+          0,
+          TransformerConfig.MAX_SIZE);
+      Checks.range("model.base.variant.modern-bert.local-rotary-base", localRotaryBase, 1, 1e12);
+    }
+  }
+
   /** That of BERT, GPT-2 and Llama 2. */
   public static final BaseVariant PLAIN = new BaseVariant(false, false, null, null, null, false);
 
@@ -32,6 +57,22 @@ public record BaseVariant(
       Checks.range(
           "model.base.variant.padding-position", paddingPosition, 0, TransformerConfig.MAX_SIZE);
     }
+  }
+
+  /** A family other than CamemBERT and ModernBERT. */
+  public BaseVariant(
+      boolean inputBias,
+      boolean queryKeyNorm,
+      Integer headWidth,
+      RotaryBands rotaryBands,
+      Integer paddingPosition,
+      boolean reluPooler) {
+    this(inputBias, queryKeyNorm, headWidth, rotaryBands, paddingPosition, reluPooler, null, null);
+  }
+
+  /** Whether a layer attends only to nearby tokens. */
+  public boolean attendsLocally(int layer) {
+    return modernBert != null && layer % modernBert.globalEvery() != 0;
   }
 
   /** The row of the position embedding that belongs to a text's first token. */

@@ -29,7 +29,9 @@ public record FeedForwardRules(
     /** SiLU(x·gate) ∘ (x·up) (Shazeer, "GLU variants improve transformer", 2020). */
     SWIGLU,
     /** Several SwiGLU networks, of which a router chooses for each token (Mixtral, 2024). */
-    EXPERTS;
+    EXPERTS,
+    /** GELU(x·gate) ∘ (x·up), as in ModernBERT. Only a base model has it. */
+    GEGLU;
 
     @Override
     public String toString() {
@@ -72,6 +74,6 @@ public record FeedForwardRules(
 
   /** Whether the first matrix has two halves, gate and up. */
   public boolean gated() {
-    return kind == Kind.SWIGLU || kind == Kind.EXPERTS;
+    return kind == Kind.SWIGLU || kind == Kind.GEGLU || kind == Kind.EXPERTS;
   }
 }

@@ -41,6 +41,9 @@ public final class ModelTensors {
   /** (d, d): between BERT's first position and its own classifier. */
   public static final String POOLER = "pooler";
 
+  /** The norm after ModernBERT's pooler. */
+  public static final String POOLER_NORM = "pooler.norm";
+
   /** (d, d): the first layer of a base model's masked-LM head. */
   public static final String HEAD_TRANSFORM = "head.transform";
 

@@ -176,6 +176,10 @@ public record TransformerConfig(
     }
     Checks.range("the width of all heads", (long) heads * headWidth(), 1, MAX_SIZE);
     requireTokenizer(tokenizer);
+    if (base == null && feedForward.kind() == FeedForwardRules.Kind.GEGLU) {
+      throw new IllegalArgumentException(
+          "model.feed-forward.kind is geglu, which only a model of model.from has: choose swiglu");
+    }
     requireAttention();
     requirePosition();
     requireHead();

@@ -131,7 +131,7 @@ final class TransformerLayout {
           config.variant().firstPosition() + config.contextLength(),
           width);
     }
-    if (!config.norm().before()) {
+    if (!config.norm().before() || isModernBert()) {
       norm(ModelTensors.EMBEDDING_NORM, embeddings);
     }
     if (config.stack() == Stack.ENCODER_DECODER) {
@@ -159,6 +159,10 @@ final class TransformerLayout {
     sink.tensor(ModelTensors.bias(Patches.PROJECTION), ZEROS, trained || biasOnly(), width);
     sink.tensor(Patches.CLASS_TOKEN, normal, trained, width);
     sink.tensor(ModelTensors.POSITION_EMBEDDING, normal, trained, patches.storedPositions(), width);
+  }
+
+  private boolean isModernBert() {
+    return config.variant().modernBert() != null;
   }
 
   private boolean isDinov2() {
@@ -195,7 +199,9 @@ final class TransformerLayout {
     int width = config.width();
     int joined = config.attentionWidth();
     int shared = config.keyValueHeads() * config.headWidth();
-    norm(names.attentionNorm(), trainsAll());
+    if (!isModernBert() || !names.attentionNorm().equals(ModelTensors.layer(0).attentionNorm())) {
+      norm(names.attentionNorm(), trainsAll());
+    }
     if (config.attention().kind() == AttentionRules.Kind.LATENT) {
       int latent = config.attention().latentWidth();
       int rotary = config.rotaryWidth();
@@ -255,7 +261,7 @@ final class TransformerLayout {
     int width = config.width();
     boolean trained = trainsAll() || tuning.kind() == TuningRules.Kind.HEAD_ONLY;
     if (!config.causal() && config.base() != null && config.base().classifier()) {
-      linear(ModelTensors.HEAD_TRANSFORM, normal, true, width, width);
+      linear(ModelTensors.HEAD_TRANSFORM, normal, !isModernBert(), width, width);
       norm(ModelTensors.HEAD_NORM, trainsAll());
       sink.tensor(
           ModelTensors.bias(ModelTensors.HEAD),
@@ -278,10 +284,14 @@ final class TransformerLayout {
         config.head().pooling() == HeadRules.Pooling.FAMILY
             && !config.head().perToken()
             && patches.isEmpty();
-    if (pools && !config.causal()) {
+    if (isModernBert() ? !config.head().poolsDirectly() : pools && !config.causal()) {
       boolean trained = trainsAll() || !config.base().pooler();
       sink.tensor(ModelTensors.weight(ModelTensors.POOLER), normal, trained, width, width);
-      sink.tensor(ModelTensors.bias(ModelTensors.POOLER), ZEROS, trained, width);
+      if (isModernBert()) {
+        norm(ModelTensors.POOLER_NORM, trained);
+      } else {
+        sink.tensor(ModelTensors.bias(ModelTensors.POOLER), ZEROS, trained, width);
+      }
     }
     sink.tensor(ModelTensors.weight(ModelTensors.CLASSIFIER), normal, true, width, classes);
     if (!pools || !config.causal()) {
@@ -292,7 +302,7 @@ final class TransformerLayout {
 
   private void norm(String name, boolean gainTrained) {
     sink.tensor(ModelTensors.gain(name), ONES, gainTrained, config.width());
-    if (config.norm().hasBias()) {
+    if (config.norm().hasBias() && !isModernBert()) {
       sink.tensor(ModelTensors.bias(name), ZEROS, gainTrained || biasOnly(), config.width());
     }
   }

@@ -112,6 +112,9 @@ public record Caller(
    */
   public static final String STUDIES = "studies/1";
 
+  /** The same for ModernBERT and CamemBERT on the built-in engine. */
+  public static final String ENCODERS = "encoders/1";
+
   /** All that this version knows. */
   public static final List<String> CAPABILITIES =
       List.of(
@@ -131,6 +134,7 @@ public record Caller(
           SOLVED_HEADS,
           SOLVED_HEADS_2,
           NOISY_HEADS,
+          ENCODERS,
           VISION,
           VISION_2,
           TRAINED_TOKENS,

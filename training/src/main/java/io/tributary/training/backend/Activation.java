@@ -6,6 +6,8 @@ public enum Activation {
    * SiLU(gate) · up. Its input is twice as wide as its output, and has the gate's columns first.
    */
   SWIGLU,
+  /** The same with the exact GELU in place of SiLU. */
+  GEGLU,
   /** The exact GELU. */
   GELU_ERF,
   /** GELU's approximation by tanh. */

@@ -11,7 +11,7 @@ public interface AttentionOps {
    * @param queriesAndKeys (N, (H + K) · s)
    * @param inverse true to rotate back, as the backward pass does with the gradient
    */
-  void rotate(Tensor queriesAndKeys, boolean inverse);
+  void rotate(int layer, Tensor queriesAndKeys, boolean inverse);
 
   /**
    * Scaled dot-product attention within each sequence. A sequence with a cache appends its keys and
@@ -23,5 +23,5 @@ public interface AttentionOps {
   void forward(int layer, Tensor qkv, Tensor output);
 
   /** Writes the gradient of qkv. It computes the attention weights again, so none are kept. */
-  void backward(Tensor qkv, Tensor gradOutput, Tensor gradQkv);
+  void backward(int layer, Tensor qkv, Tensor gradOutput, Tensor gradQkv);
 }

@@ -1,5 +1,6 @@
 package io.tributary.training.backend;
 
+import io.tributary.common.model.PositionRules;
 import io.tributary.common.model.RotaryBands;
 import io.tributary.common.model.TransformerConfig;
 import java.util.ArrayList;
@@ -12,7 +13,8 @@ import java.util.List;
 public final class RotaryAngles {
   private final TransformerConfig config;
   private final int half;
-  private final List<float[]> known = new ArrayList<>();
+  private final List<float[]> ofGlobalLayers = new ArrayList<>();
+  private final List<float[]> ofLocalLayers = new ArrayList<>();
 
   public RotaryAngles(TransformerConfig config) {
     this.config = config;
@@ -20,14 +22,20 @@ public final class RotaryAngles {
   }
 
   /** The s/2 cosines of a position, and then its s/2 sines. Never to be changed. */
-  public float[] at(int position) {
+  public float[] at(int position, boolean inLocalLayer) {
+    List<float[]> known = inLocalLayer ? ofLocalLayers : ofGlobalLayers;
     while (known.size() <= position) {
+      PositionRules rules =
+          inLocalLayer
+              ? PositionRules.rotary(
+                  config.variant().modernBert().localRotaryBase(), PositionRules.Scaling.NONE, null)
+              : config.position();
       float[] angles = new float[2 * half];
       for (int i = 0; i < half; i++) {
-        double angle = config.position().rotaryAngle(known.size(), i, 2 * half);
+        double angle = rules.rotaryAngle(known.size(), i, 2 * half);
         RotaryBands bands = config.variant().rotaryBands();
         if (bands != null) {
-          angle /= bands.slowdown(config.position().rotaryAngle(1, i, 2 * half));
+          angle /= bands.slowdown(rules.rotaryAngle(1, i, 2 * half));
         }
         angles[i] = (float) StrictMath.cos(angle);
         angles[half + i] = (float) StrictMath.sin(angle);

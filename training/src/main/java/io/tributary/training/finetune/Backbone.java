@@ -15,8 +15,8 @@ final class Backbone {
   private final Workspace space;
   private final Embeddings embeddings;
   private final List<Block> blocks = new ArrayList<>();
-  private final boolean normsLast;
-  private final Norm norm;
+  private final Norm embeddingNorm;
+  private final Norm finalNorm;
   private final boolean trainsBottom; // the embeddings, or the norm behind them
 
   private AttentionOps attention; // of the last forward pass
@@ -24,9 +24,8 @@ final class Backbone {
   Backbone(Workspace space) {
     this.space = space;
     this.embeddings = Embeddings.of(space);
-    this.normsLast = space.config.norm().before();
-    this.norm =
-        new Norm(space, 0, normsLast ? ModelTensors.FINAL_NORM : ModelTensors.EMBEDDING_NORM);
+    this.embeddingNorm = new Norm(space, 0, ModelTensors.EMBEDDING_NORM);
+    this.finalNorm = new Norm(space, 0, ModelTensors.FINAL_NORM);
     this.trainsBottom =
         space.config.tuning().kind() != TuningRules.Kind.LORA
             || space.config.tuning().tokens() != null;
@@ -47,7 +46,7 @@ final class Backbone {
   Tensor forward(List<Sequence> sequences, int[] asked) {
     attention = space.backend.attention(sequences);
     Tensor x = embeddings.forward(sequences);
-    x = normsLast ? x : norm.forward(x);
+    x = embeddingNorm.isPresent() ? embeddingNorm.forward(x) : x;
     for (int layer = 0; layer < blocks.size(); layer++) {
       boolean last = layer == blocks.size() - 1;
       if (space.kept == KeptActivations.BLOCK_INPUTS) {
@@ -58,7 +57,7 @@ final class Backbone {
       }
       x = forward(layer, x, last ? asked : null);
     }
-    return normsLast ? norm.forward(x) : x;
+    return finalNorm.isPresent() ? finalNorm.forward(x) : x;
   }
 
   private Tensor forward(int layer, Tensor x, int[] rows) {
@@ -73,7 +72,7 @@ final class Backbone {
    * @param owners of all rows; the workspace has those of the asked ones
    */
   void backward(List<Sequence> sequences, Tensor gradAsked, List<Workspace.Owner> owners) {
-    Tensor gradient = normsLast ? norm.backward(gradAsked) : gradAsked;
+    Tensor gradient = finalNorm.backward(gradAsked);
     for (int layer = blocks.size() - 1; layer >= 0; layer--) {
       if (space.kept == KeptActivations.BLOCK_INPUTS && layer < blocks.size() - 1) {
         forward(layer, checkpoint(layer, gradient.rows()), null);
@@ -83,7 +82,7 @@ final class Backbone {
       gradient = block.attention.backward(attention, gradient, owners, layer > 0 || trainsBottom);
     }
     if (trainsBottom) {
-      embeddings.backward(sequences, normsLast ? gradient : norm.backward(gradient));
+      embeddings.backward(sequences, embeddingNorm.backward(gradient));
     }
   }
 

@@ -6,7 +6,7 @@ import io.tributary.training.backend.AttentionOps;
 import io.tributary.training.backend.Backend;
 import io.tributary.training.backend.Tensor;
 
-/** GELU on (N, feed-forward width), or SwiGLU from twice that width. */
+/** GELU on (N, feed-forward width), or SwiGLU or GeGLU from twice that width. */
 final class FeedForwardActivation implements Mixer {
   private final Backend backend;
   private final Activation kind;
@@ -15,11 +15,12 @@ final class FeedForwardActivation implements Mixer {
     FeedForwardRules rules = space.config.feedForward();
     this.backend = space.backend;
     this.kind =
-        rules.gated()
-            ? Activation.SWIGLU
-            : rules.kind() == FeedForwardRules.Kind.GELU
-                ? Activation.GELU_TANH
-                : Activation.GELU_ERF;
+        switch (rules.kind()) {
+          case GELU -> Activation.GELU_TANH;
+          case GELU_ERF -> Activation.GELU_ERF;
+          case GEGLU -> Activation.GEGLU;
+          case SWIGLU, EXPERTS -> Activation.SWIGLU;
+        };
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.tributary.training.finetune;
 
+import io.tributary.common.model.BaseVariant;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.internal.vision.Patches;
 import io.tributary.training.backend.Normalization;
@@ -21,6 +22,7 @@ final class HeadInputs {
   private final Workspace space;
   private final Backbone backbone;
   private final boolean averages;
+  private final boolean normalizes;
   private final Weight unitGain;
   private final @Nullable ClassAndMean ofImages;
   private @Nullable Normalization last;
@@ -28,7 +30,15 @@ final class HeadInputs {
   HeadInputs(Workspace space, Backbone backbone) {
     this.space = space;
     this.backbone = backbone;
-    this.averages = space.config.head().pooling() == HeadRules.Pooling.MEAN;
+    HeadRules head = space.config.head();
+    BaseVariant.ModernBert modern = space.config.variant().modernBert();
+    this.normalizes = head.pooling() == HeadRules.Pooling.MEAN;
+    this.averages =
+        normalizes
+            || (modern != null
+                && modern.meanPooling()
+                && !head.perToken()
+                && !head.poolsDirectly());
     this.ofImages =
         Patches.of(space.config.base())
             .filter(Patches::dinov2)
@@ -52,6 +62,10 @@ final class HeadInputs {
     Tensor sums = space.scratch("pooling.sums", micro.sequences.size(), tokens.columns());
     space.backend.clear(sums);
     space.backend.scatterAddRows(tokens, texts, sums);
+    if (!normalizes) {
+      divideByLengths(micro, sums);
+      return sums;
+    }
     Tensor pooled = space.scratch("pooling.output", sums.rows(), sums.columns());
     last =
         new Normalization(
@@ -76,7 +90,11 @@ final class HeadInputs {
       return;
     }
     int[] texts = textOfEachRow(micro);
-    space.backend.normBackward(Objects.requireNonNull(last), gradient);
+    if (normalizes) {
+      space.backend.normBackward(Objects.requireNonNull(last), gradient);
+    } else {
+      divideByLengths(micro, gradient);
+    }
     Tensor gradTokens = space.scratch("pooling.grad-tokens", texts.length, gradient.columns());
     space.backend.gatherRows(gradient, texts, false, gradTokens);
     space.owners = owners;
@@ -87,5 +105,20 @@ final class HeadInputs {
     return micro.sequences.stream()
         .flatMapToInt(text -> IntStream.of(text.tokens()).map(token -> text.index()))
         .toArray();
+  }
+
+  private void divideByLengths(MicroBatch micro, Tensor byText) {
+    int width = byText.columns();
+    float[] values = new float[byText.rows() * width];
+    micro.sequences.forEach(
+        text ->
+            Arrays.fill(
+                values,
+                text.index() * width,
+                (text.index() + 1) * width,
+                1f / text.tokens().length));
+    Tensor factors = space.scratch("pooling.factors", byText.rows(), width);
+    space.backend.write(values, factors);
+    space.backend.multiply(byText, factors, byText);
   }
 }

@@ -8,13 +8,13 @@ import io.tributary.training.backend.Tensor;
 
 /**
  * The hidden layer of an encoder's head, from (rows, d) to (rows, d): a pooler with tanh or ReLU,
- * or for masked tokens a layer with GELU and a norm.
+ * or for masked tokens and in ModernBERT a layer with GELU and a norm.
  */
 final class HeadLayer {
   private final Workspace space;
   private final Linear linear;
   private final Activation activation;
-  private final Norm norm; // null in a pooler
+  private final Norm norm;
   private Tensor projected;
 
   private HeadLayer(Workspace space, String name) {
@@ -22,19 +22,24 @@ final class HeadLayer {
     this.linear = new Linear(space, name);
     this.activation = activation(space.config);
     this.norm =
-        space.config.head().languageModel() ? new Norm(space, 0, ModelTensors.HEAD_NORM) : null;
+        new Norm(
+            space,
+            0,
+            space.config.head().languageModel()
+                ? ModelTensors.HEAD_NORM
+                : ModelTensors.POOLER_NORM);
   }
 
   /** Null if the model's head has none. */
   static HeadLayer of(Workspace space) {
     String name =
         space.config.head().languageModel() ? ModelTensors.HEAD_TRANSFORM : ModelTensors.POOLER;
-    return space.weight(ModelTensors.bias(name)) == null ? null : new HeadLayer(space, name);
+    return space.weight(ModelTensors.weight(name)) == null ? null : new HeadLayer(space, name);
   }
 
   /** For masked tokens it is the GELU of the blocks, but RoBERTa's is always the exact one. */
   private static Activation activation(TransformerConfig config) {
-    if (!config.head().languageModel()) {
+    if (!config.head().languageModel() && config.variant().modernBert() == null) {
       return config.variant().reluPooler() ? Activation.RELU : Activation.TANH;
     }
     return config.feedForward().kind() == FeedForwardRules.Kind.GELU
@@ -47,13 +52,12 @@ final class HeadLayer {
     projected = linear.forward(x, false, like(x, "head.projected"));
     Tensor activated = like(x, "head.activated");
     space.backend.headActivation(activation, projected, activated);
-    return norm == null ? activated : norm.forward(activated);
+    return norm.isPresent() ? norm.forward(activated) : activated;
   }
 
   /** The gradient of x; the given one is overwritten. */
   Tensor backward(Tensor gradient) {
-    space.backend.headActivationBackward(
-        activation, projected, norm == null ? gradient : norm.backward(gradient));
+    space.backend.headActivationBackward(activation, projected, norm.backward(gradient));
     return linear.backward(gradient, false, like(projected, "head.grad-input"));
   }
 

@@ -6,7 +6,7 @@ import io.tributary.training.backend.Normalization;
 import io.tributary.training.backend.Tensor;
 import io.tributary.training.backend.Weight;
 
-/** LayerNorm or RMSNorm of (N, d). */
+/** LayerNorm or RMSNorm of (N, d). One that the model lacks copies its input. */
 final class Norm {
   private final Workspace space;
   private final int layer;
@@ -24,10 +24,18 @@ final class Norm {
     this.bias = space.weight(ModelTensors.bias(name));
   }
 
+  boolean isPresent() {
+    return gain != null;
+  }
+
   /** The input is not needed afterwards. */
   Tensor forward(Tensor input) {
     NormRules rules = space.config.norm();
     Tensor output = space.saved(layer, role, input.rows(), input.columns());
+    if (!isPresent()) {
+      space.backend.copy(input, output);
+      return output;
+    }
     last =
         new Normalization(
             rules.kind() == NormRules.Kind.LAYER_NORM,
@@ -42,7 +50,9 @@ final class Norm {
 
   /** Turns the output's gradient into the input's, in place. */
   Tensor backward(Tensor gradient) {
-    space.backend.normBackward(last, gradient);
+    if (isPresent()) {
+      space.backend.normBackward(last, gradient);
+    }
     return gradient;
   }
 }

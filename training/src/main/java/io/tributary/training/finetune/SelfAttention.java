@@ -44,7 +44,7 @@ final class SelfAttention implements Mixer {
   @Override
   public void backward(
       AttentionOps attention, Tensor qkv, Tensor output, Tensor gradOutput, Tensor gradQkv) {
-    attention.backward(qkv, gradOutput, gradQkv);
+    attention.backward(layer, qkv, gradOutput, gradQkv);
     rotate(attention, gradQkv, /* inverse= */ true);
     if (queryGain != null) {
       space.backend.headNormBackward(queryNorm, queries(gradQkv));
@@ -69,7 +69,7 @@ final class SelfAttention implements Mixer {
   private void rotate(AttentionOps attention, Tensor qkv, boolean inverse) {
     if (config.rotaryWidth() > 0) {
       int heads = config.heads() + config.keyValueHeads();
-      attention.rotate(qkv.columns(0, heads * config.rotaryWidth()), inverse);
+      attention.rotate(layer, qkv.columns(0, heads * config.rotaryWidth()), inverse);
     }
   }
 

@@ -1,5 +1,7 @@
 package io.tributary.training.jobs;
 
+import io.tributary.common.base.Pretrained;
+import io.tributary.common.base.PyTorchEncoders;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
@@ -63,10 +65,11 @@ public final class MergedBase {
   public static TransformerConfig under(TransformerConfig model, ModelDirectory ours, String name) {
     Map<String, Object> head = Kinds.parameters(model.head());
     head.keySet().removeAll(Set.of("mean", "deviation", "prior")); // the merged head has them in it
+    Pretrained merged = HeadPooling.of(of(ours, name, null, model.head().kind()));
     return model
         .edit()
         .base(
-            HeadPooling.of(of(ours, name, null, model.head().kind()))
+            (model.base().architecture() == null ? merged : PyTorchEncoders.describe(merged))
                 .pooledBy(model.head().pooling())
                 .base())
         .head(Kinds.create(HeadRules.class, head))

@@ -33,10 +33,12 @@ public final class Checkpoint implements AutoCloseable {
     ROBERTA("roberta.", "Roberta"),
     XLM_ROBERTA("roberta.", "XLMRoberta"),
     VIT("vit.", "ViT"),
-    DINOV2("dinov2.", "Dinov2");
+    DINOV2("dinov2.", "Dinov2"),
+    CAMEMBERT("roberta.", "Camembert"),
+    MODERNBERT("model.", "ModernBert");
 
     private static final Pattern OF_A_HEAD =
-        Pattern.compile("classifier|pre_classifier|score|lm_head|cls\\.|vocab_");
+        Pattern.compile("classifier|pre_classifier|score|lm_head|cls\\.|vocab_|head\\.|decoder\\.");
 
     private final String prefix;
     private final String className;
@@ -65,7 +67,9 @@ public final class Checkpoint implements AutoCloseable {
 
     /** The class of tokenizer that transformers takes where the files state none. */
     public String tokenizerClass() {
-      return (this == QWEN3 ? QWEN2 : this).className + "Tokenizer";
+      return this == MODERNBERT
+          ? "PreTrainedTokenizerFast"
+          : (this == QWEN3 ? QWEN2 : this).className + "Tokenizer";
     }
 
     /** The name of a checkpoint's tensor in that class. */

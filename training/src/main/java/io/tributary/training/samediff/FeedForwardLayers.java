@@ -38,6 +38,7 @@ final class FeedForwardLayers {
               TrainingOps.geluErf(parts.linear(x, rows, names.feedForwardInput())),
               rows,
               names.feedForwardOutput());
+      case GEGLU -> throw new IllegalStateException("only a base model has GeGLU");
       case SWIGLU -> {
         SDVariable joined = parts.linear(x, rows, names.feedForwardInput()); // (N, 2·f)
         SDVariable[] split = parts.columns(joined, inner, inner);

@@ -17,6 +17,7 @@ import io.tributary.training.pretrained.BaseSource;
 import io.tributary.training.pretrained.Checkpoint;
 import io.tributary.training.pretrained.RefusedKey;
 import io.tributary.training.pretrained.internal.bases.BaseOutline;
+import io.tributary.training.pretrained.internal.families.Families;
 import io.tributary.training.pretrained.internal.families.VisionKind;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import io.tributary.training.pretrained.internal.formats.ImageProcessor;
@@ -30,6 +31,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -73,7 +75,7 @@ public final class TorchImport {
     }
     Object unusedChecked =
         byEither(
-            Checkpoint.isNative(directory),
+            config,
             () -> {
               BaseImport.requireSupported(directory);
               return directory;
@@ -87,14 +89,19 @@ public final class TorchImport {
 
   /** A variant that neither engine takes is refused by its key, and with the reason of PyTorch. */
   private static <T> T byEither(
-      boolean isNative, Supplier<T> natively, Supplier<T> byTransformers) {
-    if (!isNative) {
+      HuggingFaceConfig config, Supplier<T> natively, Supplier<T> byTransformers) {
+    if (!Families.isNative(config)) {
       return byTransformers.get();
     }
     try {
       return natively.get();
     } catch (UserErrorException refusal) {
-      if (!RefusedKey.needsTransformers(refusal)) {
+      // Releases gave every variant of these two to transformers.
+      boolean keepsEngine =
+          refusal.getCause() instanceof RefusedKey
+              && Set.of(Checkpoint.Family.CAMEMBERT, Checkpoint.Family.MODERNBERT)
+                  .contains(Families.of(config));
+      if (!keepsEngine && !RefusedKey.needsTransformers(refusal)) {
         throw refusal;
       }
       try {
@@ -119,7 +126,7 @@ public final class TorchImport {
       @Nullable List<String> wanted,
       HeadRules.@Nullable Kind kind) {
     return byEither(
-        Checkpoint.isNative(directory),
+        HuggingFaceConfig.read(directory.resolve(SourceFiles.CONFIG)),
         () -> BaseImport.of(directory, name, revision, wanted, kind),
         () -> byTransformers(directory, name, revision, wanted, kind));
   }
@@ -131,7 +138,7 @@ public final class TorchImport {
       @Nullable List<String> wanted,
       HeadRules.@Nullable Kind kind) {
     return byEither(
-        outline.isNative(),
+        outline.settings(),
         () -> outline.imported(name, wanted, kind),
         () -> {
           try {
@@ -156,7 +163,7 @@ public final class TorchImport {
         });
   }
 
-  private static BaseImport byTransformers(
+  static BaseImport byTransformers(
       Path directory,
       String name,
       @Nullable String revision,

@@ -55,7 +55,7 @@ public final class BackendCases {
   /** A family with each head and each kind of tuning. */
   public List<TransformerConfig> all(String family) {
     String language = FamilyCheckpoints.ENCODERS.contains(family) ? MASKED : "";
-    boolean unbiased = List.of("llama", "qwen3").contains(family); // and with a head of its own
+    boolean unbiased = List.of("llama", "qwen3", "modernbert").contains(family);
     List<TransformerConfig> models = new ArrayList<>();
     for (String head : HEADS) {
       for (String tuning : unbiased ? TUNINGS.subList(0, 3) : TUNINGS) {
@@ -68,7 +68,7 @@ public final class BackendCases {
     models.add(model(family, "{kind: full, freeze-embeddings: true}", language));
     if (!unbiased) {
       models.add(model(family, "{kind: bias-only}", language));
-    } else {
+    } else if (FamilyCheckpoints.DECODERS.contains(family)) { // with a head of its own
       models.add(model(family, "{kind: head-only}", language));
       models.add(model(family, "{kind: lora, targets: [head]}", language));
     }

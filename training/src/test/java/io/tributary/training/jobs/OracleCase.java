@@ -7,6 +7,7 @@ import io.tributary.common.history.ModelHistory;
 import io.tributary.common.history.Origin;
 import io.tributary.common.history.TrainingJob;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.BaseVariant;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
@@ -122,15 +123,20 @@ final class OracleCase {
     }
   }
 
-  private static Text text(TextTokenizer words, int index) {
+  private Text text(TextTokenizer words, int index) {
+    String text = TEXTS.get(index);
+    BaseVariant.ModernBert modern = config.variant().modernBert();
+    while (index > 0 && modern != null && words.encode(text).length < 3 * modern.localRadius()) {
+      text += " " + TEXTS.get(index);
+    }
     List<Integer> ids =
-        Stream.of(words.prefix(), words.encode(TEXTS.get(index)), words.suffix())
+        Stream.of(words.prefix(), words.encode(text), words.suffix())
             .flatMapToInt(IntStream::of)
             .boxed()
             .toList();
     int half = ids.size() / 2;
     return new Text(
-        TEXTS.get(index),
+        text,
         ids,
         IntStream.range(0, ids.size()).mapToObj(i -> i < half ? 0 : index).toList(),
         List.of(1, half, ids.size() - 1));

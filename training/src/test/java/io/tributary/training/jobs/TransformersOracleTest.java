@@ -68,6 +68,15 @@ class TransformersOracleTest {
   }
 
   @Test
+  @Tag("release")
+  void soDoesRealModernBertOnBothBackEnds() throws Exception {
+    add("lora", CLASSES, "answerdotai/ModernBERT-base");
+    backend = BackendKind.ND4J;
+    add("lora", TAGS, "answerdotai/ModernBERT-base");
+    assertAllHold();
+  }
+
+  @Test
   void realMiniLmAndRandomCheckpointsAnswerAndLearnAsInTransformers() throws Exception {
     python("random_checkpoints.py", List.of(directory));
     add("lora", CLASSES, "sentence-transformers/all-MiniLM-L6-v2");
@@ -79,7 +88,11 @@ class TransformersOracleTest {
     add("full", "", "qwen2", "qwen3");
     add("full", MASKED, "roberta");
     add("full", CLASSES, "bert", "distilbert");
+    add("lora", CLASSES, "camembert", "modernbert", "modernbert-bare");
+    add("lora", "", "modernbert-tagger");
+    add("full", MASKED, "camembert", "modernbert");
     backend = BackendKind.ND4J;
+    add("full", CLASSES, "camembert", "modernbert");
     add("lora", CLASSES, "sentence-transformers/all-MiniLM-L6-v2");
     add("lora", "", "llama3", "qwen2", "qwen3-tagger", "roberta-vocabulary");
     add("full", "", "qwen3");

@@ -19,7 +19,8 @@ import java.util.Random;
  */
 public final class FamilyCheckpoints {
   public static final List<String> DECODERS = List.of("gpt2", "llama", "qwen2", "qwen3");
-  public static final List<String> ENCODERS = List.of("bert", "distilbert", "roberta");
+  public static final List<String> ENCODERS =
+      List.of("bert", "distilbert", "roberta", "modernbert");
 
   private static final int VOCABULARY = 256;
   private static final int WIDTH = 16;
@@ -47,6 +48,7 @@ public final class FamilyCheckpoints {
     switch (family) {
       case "bert", "roberta" -> model.bert(family);
       case "distilbert" -> model.distilbert();
+      case "modernbert" -> model.modernbert();
       default -> model.llama(family);
     }
     Files.writeString(directory.resolve("config.json"), Json.of(model.config));
@@ -116,6 +118,28 @@ public final class FamilyCheckpoints {
     linear(roberta ? "lm_head.dense" : "cls.predictions.transform.dense", WIDTH, WIDTH, true);
     norm(roberta ? "lm_head.layer_norm" : "cls.predictions.transform.LayerNorm");
     shapes.put(roberta ? "lm_head.bias" : "cls.predictions.bias", List.of(VOCABULARY));
+  }
+
+  private void modernbert() {
+    sizes();
+    config.putAll(Map.of("local_attention", 8, "classifier_pooling", "mean", "pad_token_id", 0));
+    shapes.put("model.embeddings.tok_embeddings.weight", List.of(VOCABULARY, WIDTH));
+    for (String norm : List.of("model.embeddings.norm", "model.final_norm", "head.norm")) {
+      shapes.put(norm + ".weight", List.of(WIDTH));
+    }
+    for (int i = 0; i < layers; i++) {
+      String layer = "model.layers." + i + ".";
+      if (i > 0) {
+        shapes.put(layer + "attn_norm.weight", List.of(WIDTH));
+      }
+      shapes.put(layer + "mlp_norm.weight", List.of(WIDTH));
+      linear(layer + "attn.Wqkv", WIDTH, 3 * WIDTH, false);
+      linear(layer + "attn.Wo", WIDTH, WIDTH, false);
+      linear(layer + "mlp.Wi", WIDTH, 2 * INNER, false);
+      linear(layer + "mlp.Wo", INNER, WIDTH, false);
+    }
+    linear("head.dense", WIDTH, WIDTH, false);
+    shapes.put("decoder.bias", List.of(VOCABULARY));
   }
 
   private void distilbert() {

@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.tributary.common.base.Pretrained;
+import io.tributary.common.base.PyTorchEncoders;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.head.LastLayer;
+import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TransformerConfig;
@@ -146,6 +149,8 @@ class TorchEngineTest {
     "distilbert, freeze-a: true, class",
     "roberta, kind: full, number",
     "xlm-roberta, kind: lora, class",
+    "modernbert, kind: lora, class",
+    "modernbert, kind: full, tags",
     "bert, kind: lora, class by mean",
     "roberta, kind: full, number by mean",
     "distilbert, kind: lora, labels by first"
@@ -240,6 +245,28 @@ class TorchEngineTest {
     assertClose(searched(config, true), searched(config, false));
     if (config.base().architecture() == null) {
       aNativeFamilyHasTheLogitsAndGradientsOfDl4j(type, tuning, "text");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"modernbert", "camembert"})
+  void olderSitesGetTheDescriptionThatTransformersGivesOfANewerFamily(String type) {
+    for (HeadRules.Kind head :
+        List.of(
+            HeadRules.Kind.CLASSIFICATION,
+            HeadRules.Kind.TOKEN_CLASSIFICATION,
+            HeadRules.Kind.MASKED_LM)) {
+      List<String> classes = head.languageModel() ? null : List.of("O", "B-PER", "I-PER");
+      TransformerConfig own =
+          TorchImport.of(directory.resolve(type), type, null, classes, head).model();
+      assertThat(own.base().architecture()).isNull();
+      assertThat(
+              PyTorchEncoders.describe(
+                      new Pretrained(own, classes, null, false, Pretrained.Tokens.NONE))
+                  .model())
+          .isEqualTo(
+              TorchImport.byTransformers(directory.resolve(type), type, null, classes, head)
+                  .model());
     }
   }
 

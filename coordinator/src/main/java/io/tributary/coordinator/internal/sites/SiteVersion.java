@@ -1,6 +1,7 @@
 package io.tributary.coordinator.internal.sites;
 
 import com.google.protobuf.ByteString;
+import io.tributary.common.base.PyTorchEncoders;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
@@ -61,6 +62,10 @@ public record SiteVersion(List<String> capabilities) {
               Caller.VISION_2,
               "data.whole-image, data.window and data.patient-ids",
               SiteVersion::statesImageKeys),
+          new Need(
+              Caller.ENCODERS,
+              "ModernBERT and CamemBERT without PyTorch",
+              job -> PyTorchEncoders.isNative(job.model().base())),
           new Need(Caller.MIN_PASSES, TunedDefaults::spreadsPasses),
           new Need(Caller.NOISY_HEADS, "local.head: noisy", Exchanges::areNoisy),
           new Need(Caller.SOLVED_HEADS, "local.head: solved", Exchanges::areIn),

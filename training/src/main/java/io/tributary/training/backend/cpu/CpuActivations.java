@@ -108,6 +108,10 @@ final class CpuActivations {
       @Nullable Matrix gradInput) {
     Gelu gelu = kind == Activation.GELU_TANH ? Gelu.BY_TANH : Gelu.BY_ERF;
     int width = output.columns;
+    Matrix arguments = input.columns(0, width);
+    Matrix ups = kind == Activation.GEGLU ? input.columns(width, width) : null;
+    Matrix gradArguments = gradInput == null ? null : gradInput.columns(0, width);
+    Matrix gradUps = gradInput == null || ups == null ? null : gradInput.columns(width, width);
     ComputeThreads.splitRows(
         input.rows,
         width,
@@ -116,14 +120,25 @@ final class CpuActivations {
           float[] gates = new float[width];
           float[] slopes = new float[width];
           for (int row = from; row < to; row++) {
-            input.get(row, values);
+            arguments.get(row, values);
             gelu.at(values, gates, slopes);
             Vectors.multiply(gates, values, width);
-            output.put(row, gates);
-            if (gradOutput != null && gradInput != null) {
+            if (gradOutput != null) {
               gradOutput.get(row, values);
               Vectors.multiply(slopes, values, width);
-              gradInput.put(row, slopes);
+            }
+            if (gradUps != null) {
+              Vectors.multiply(values, gates, width);
+              gradUps.put(row, values);
+            }
+            if (ups != null) {
+              ups.get(row, values);
+              Vectors.multiply(gates, values, width);
+              Vectors.multiply(slopes, values, width);
+            }
+            output.put(row, gates);
+            if (gradArguments != null) {
+              gradArguments.put(row, slopes);
             }
           }
         });
@@ -150,7 +165,7 @@ final class CpuActivations {
         case GELU_ERF, GELU_TANH ->
             (kind == Activation.GELU_TANH ? GeluTable.BY_TANH : GeluTable.BY_ERF)
                 .multiply(bySlope, x, new float[width], new float[width], y, width);
-        case SWIGLU -> throw new IllegalArgumentException("no head has SwiGLU");
+        case SWIGLU, GEGLU -> throw new IllegalArgumentException("no head has a gate");
       }
       values.put(row, y);
     }

@@ -43,24 +43,32 @@ final class CpuAttention implements AttentionOps {
     this.scale = (float) (1 / Math.sqrt(size));
   }
 
-  /** Some queries of one head of one sequence, and the keys that the last of them sees. */
+  /** Some queries of one head of one sequence, and the keys that any of them sees. */
   private final class Tile {
     private final Sequence sequence;
     private final int head;
     private final int first;
+    private final int radius;
+    private final int firstKey;
     private final Matrix seen; // (keys, 2K · s)
     private final Matrix weights; // (queries, keys)
     private final Matrix gradScores; // (queries, keys)
 
-    Tile(Sequence sequence, Matrix keysAndValues, int head, int first, Matrix memory) {
+    Tile(int layer, Sequence sequence, Matrix keysAndValues, int head, int first, Matrix memory) {
       this.sequence = sequence;
       this.head = head;
       this.first = first;
       int count = Math.min(TILE, sequence.tokens().length - first);
-      this.seen =
+      this.radius =
+          config.variant().attendsLocally(layer)
+              ? config.variant().modernBert().localRadius()
+              : keysAndValues.rows;
+      this.firstKey = Math.max(0, first - radius);
+      int end =
           config.causal()
-              ? keysAndValues.rows(0, sequence.firstPosition() + first + count)
-              : keysAndValues;
+              ? sequence.firstPosition() + first + count
+              : Math.min(keysAndValues.rows, first + count + radius);
+      this.seen = keysAndValues.rows(firstKey, end - firstKey);
       this.weights = memory.rows(0, count).columns(0, seen.rows);
       this.gradScores = memory.rows(TILE, count).columns(0, seen.rows);
     }
@@ -92,8 +100,11 @@ final class CpuAttention implements AttentionOps {
       float[] scores = new float[Vectors.padded(seen.rows)];
       for (int row = 0; row < weights.rows; row++) {
         weights.get(row, scores);
+        int query = sequence.firstPosition() + first + row - firstKey;
         Vectors.maskedSoftmax(
-            scores, config.causal() ? sequence.firstPosition() + first + row + 1 : seen.rows);
+            scores,
+            Math.max(0, query - radius),
+            config.causal() ? query + 1 : Math.min(seen.rows, query + radius + 1));
         weights.put(row, scores);
       }
     }
@@ -112,8 +123,8 @@ final class CpuAttention implements AttentionOps {
       if (first == 0) {
         own.clear();
       }
-      Matrix gradKeys = own.rows(0, seen.rows).columns(0, size);
-      Matrix gradValues = own.rows(0, seen.rows).columns(size, size);
+      Matrix gradKeys = own.rows(firstKey, seen.rows).columns(0, size);
+      Matrix gradValues = own.rows(firstKey, seen.rows).columns(size, size);
       matmuls.small(weights, queries(gradOutput), Transpose.FIRST, 1, true, gradValues);
       matmuls.small(queries(gradOutput), values(seen), Transpose.SECOND, 1, false, gradScores);
       softmaxBackward();
@@ -136,12 +147,13 @@ final class CpuAttention implements AttentionOps {
   }
 
   @Override
-  public void rotate(Tensor queriesAndKeys, boolean inverse) {
+  public void rotate(int layer, Tensor queriesAndKeys, boolean inverse) {
     Matrix heads = (Matrix) queriesAndKeys;
     float[][] byRow = new float[heads.rows][];
     for (Sequence sequence : sequences) {
       for (int i = 0; i < sequence.tokens().length; i++) {
-        byRow[sequence.firstRow() + i] = angles.at(sequence.firstPosition() + i);
+        byRow[sequence.firstRow() + i] =
+            angles.at(sequence.firstPosition() + i, config.variant().attendsLocally(layer));
       }
     }
     ComputeThreads.splitRows(
@@ -161,12 +173,12 @@ final class CpuAttention implements AttentionOps {
 
   @Override
   public void forward(int layer, Tensor qkv, Tensor output) {
-    eachTile((Matrix) qkv, seen(layer, (Matrix) qkv), tile -> tile.forward((Matrix) output));
+    eachTile(layer, (Matrix) qkv, seen(layer, (Matrix) qkv), tile -> tile.forward((Matrix) output));
   }
 
   /** Each query head has gradients of its own for keys and values, so any thread can take it. */
   @Override
-  public void backward(Tensor qkv, Tensor gradOutput, Tensor gradQkv) {
+  public void backward(int layer, Tensor qkv, Tensor gradOutput, Tensor gradQkv) {
     Matrix input = (Matrix) qkv;
     Matrix gradient = (Matrix) gradQkv;
     Matrix all = scratch.take("grad-by-head", seenRows(), 2 * config.attentionWidth());
@@ -178,6 +190,7 @@ final class CpuAttention implements AttentionOps {
       used += positions;
     }
     eachTile(
+        layer,
         input,
         seen(0, input),
         tile ->
@@ -264,7 +277,7 @@ final class CpuAttention implements AttentionOps {
   }
 
   /** The tiles of a head stay on one thread, in their order. */
-  private void eachTile(Matrix qkv, List<Matrix> seen, Consumer<Tile> work) {
+  private void eachTile(int layer, Matrix qkv, List<Matrix> seen, Consumer<Tile> work) {
     int threads = Math.min(ComputeThreads.count(), sequences.size() * config.heads());
     int longest = seen.stream().mapToInt(keys -> keys.rows).max().orElseThrow();
     Matrix memory = scratch.take("scores", threads * 2 * TILE, (longest / TILE + 1) * TILE);
@@ -280,6 +293,7 @@ final class CpuAttention implements AttentionOps {
                 first += TILE) {
               Tile tile =
                   new Tile(
+                      layer,
                       sequences.get(s),
                       seen.get(s),
                       each % config.heads(),

@@ -74,11 +74,13 @@ final class Vectors {
     return (n + Matrix.LINE - 1) & -Matrix.LINE;
   }
 
-  /** The softmax of the first values, and zeros behind them; x has a {@link #padded} length. */
-  static void maskedSoftmax(float[] x, int visible) {
-    int n = padded(visible);
-    KERNELS.exp(x, KERNELS.max(x, visible), 1, n);
-    Arrays.fill(x, visible, x.length, 0);
+  /** The softmax of a range of values, and zeros around it; x has a {@link #padded} length. */
+  static void maskedSoftmax(float[] x, int from, int to) {
+    int n = padded(to);
+    Arrays.fill(x, 0, from, x[from]); // so that no hidden value is the largest
+    KERNELS.exp(x, KERNELS.max(x, to), 1, n);
+    Arrays.fill(x, 0, from, 0);
+    Arrays.fill(x, to, x.length, 0);
     shiftAndScale(x, 0, (float) (1 / sum(x, n)), n);
   }
 }

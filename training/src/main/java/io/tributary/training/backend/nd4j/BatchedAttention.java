@@ -3,6 +3,7 @@ package io.tributary.training.backend.nd4j;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.backend.Transpose;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Attention of B padded sequences, with T queries and S keys each, by batched matmuls and a mask.
@@ -54,16 +55,18 @@ final class BatchedAttention {
   /**
    * Writes the output (N, H · s).
    *
+   * @param localMask (1, T, S), added to the scores too in a layer that attends locally
    * @param qkv (N, (H + 2K) · s)
    * @param keysAndValues qkv again, or a cache (positions, 2K · s)
    */
-  void forward(Nd4jTensor qkv, Nd4jTensor keysAndValues, Nd4jTensor output) {
+  void forward(
+      @Nullable Nd4jTensor localMask, Nd4jTensor qkv, Nd4jTensor keysAndValues, Nd4jTensor output) {
     split(qkv, keysAndValues);
     Nd4jTensor result = ofQueries("output");
     inChunks(
         chunk ->
             matmuls.attention(
-                chunk.weights(),
+                chunk.weights(localMask),
                 chunk.keys("values"),
                 Transpose.NEITHER,
                 1,
@@ -71,17 +74,18 @@ final class BatchedAttention {
     queries.pack(result, output);
   }
 
-  void backward(Nd4jTensor qkv, Nd4jTensor gradOutput, Nd4jTensor gradQkv) {
+  void backward(
+      @Nullable Nd4jTensor localMask, Nd4jTensor qkv, Nd4jTensor gradOutput, Nd4jTensor gradQkv) {
     split(qkv, qkv);
     queries.pad(gradOutput, ofQueries("output"));
-    inChunks(this::backward);
+    inChunks(chunk -> backward(localMask, chunk));
     queries.pack(ofQueries("grad-queries"), gradQkv.columns(0, config.attentionWidth()));
     keys.pack(ofKeys("grad-keys"), keyColumns(gradQkv));
     keys.pack(ofKeys("grad-values"), valueColumns(gradQkv));
   }
 
-  private void backward(Chunk chunk) {
-    Nd4jTensor weights = chunk.weights();
+  private void backward(@Nullable Nd4jTensor localMask, Chunk chunk) {
+    Nd4jTensor weights = chunk.weights(localMask);
     Nd4jTensor gradOutput = chunk.queries("output");
     Nd4jTensor gradScores = buffers.take("attention.scores", weights.shape());
     matmuls.attention(weights, gradOutput, Transpose.FIRST, 1, chunk.keys("grad-values"));
@@ -167,7 +171,7 @@ final class BatchedAttention {
     }
 
     /** Computes softmax(scale · queries · keysᵀ + mask): (E, G · T, S). */
-    Nd4jTensor weights() {
+    Nd4jTensor weights(@Nullable Nd4jTensor localMask) {
       String name = "attention.scores";
       Nd4jTensor scores = buffers.take(name, count, (long) group * queries.length, keys.length);
       matmuls.attention(queries("queries"), keys("keys"), Transpose.SECOND, scale, scores);
@@ -176,6 +180,9 @@ final class BatchedAttention {
         ops.add(byHead, mask, byHead);
       } else {
         ops.add(scores, own(mask), scores);
+      }
+      if (localMask != null) {
+        ops.add(scores, localMask, scores);
       }
       Nd4jTensor weights = byRow("attention.weights");
       ops.softmax(byRow(name), weights);

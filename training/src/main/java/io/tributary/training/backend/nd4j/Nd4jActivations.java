@@ -17,7 +17,7 @@ final class Nd4jActivations {
     this.ops = ops;
   }
 
-  /** The output is (N, width), and so is the input but for SwiGLU. */
+  /** The output is (N, width), and so is the input unless it has a gate. */
   void forward(Activation kind, Nd4jTensor input, Nd4jTensor output) {
     switch (kind) {
       case SWIGLU -> {
@@ -29,6 +29,10 @@ final class Nd4jActivations {
       case GELU_ERF, GELU_TANH -> {
         cumulative(kind, input, output);
         ops.multiply(output, input, output);
+      }
+      case GEGLU -> {
+        forward(Activation.GELU_ERF, half(input, 0), output);
+        ops.multiply(output, half(input, 1), output);
       }
       case TANH -> ops.apply(Function.TANH, input, output);
       case RELU -> ops.relu(input, output);
@@ -46,6 +50,14 @@ final class Nd4jActivations {
     switch (kind) {
       case SWIGLU -> {
         swigluBackward(x, output, gradOutput, gradInput, derivative);
+        return;
+      }
+      case GEGLU -> {
+        Nd4jTensor gradGelu = buffers.take("activation.term", output.shape());
+        ops.multiply(gradOutput, half(x, 1), gradGelu);
+        backward(Activation.GELU_ERF, half(x, 0), output, gradGelu, half(gradInput, 0));
+        ops.multiply(gradOutput, output, half(gradInput, 1));
+        ops.multiply(output, half(x, 1), output);
         return;
       }
       case GELU_ERF, GELU_TANH -> { // Φ + x · Φ′

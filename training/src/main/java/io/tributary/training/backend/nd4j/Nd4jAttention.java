@@ -2,6 +2,7 @@ package io.tributary.training.backend.nd4j;
 
 import static io.tributary.training.backend.nd4j.Nd4jTensor.array;
 
+import io.tributary.common.model.BaseVariant;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.backend.AttentionOps;
 import io.tributary.training.backend.KeyValueCache;
@@ -12,7 +13,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +31,8 @@ final class Nd4jAttention implements AttentionOps {
   private final Ops ops;
   private final LargeMatmuls matmuls;
   private final @Nullable Nd4jRotary rotary;
+  private final @Nullable Nd4jRotary localRotary;
+  private final @Nullable Nd4jTensor localMask;
   private final List<BatchedAttention> batches = new ArrayList<>();
 
   Nd4jAttention(
@@ -52,7 +54,13 @@ final class Nd4jAttention implements AttentionOps {
     this.rotary =
         config.rotaryWidth() == 0
             ? null
-            : new Nd4jRotary(config, angles, sequences, buffers, transfers, ops);
+            : new Nd4jRotary(config, angles, false, sequences, buffers, transfers, ops);
+    BaseVariant.ModernBert modern = config.variant().modernBert();
+    this.localRotary =
+        modern == null
+            ? null
+            : new Nd4jRotary(config, angles, true, sequences, buffers, transfers, ops);
+    this.localMask = modern == null ? null : localMask(modern.localRadius());
     if (generates()) {
       sequences.forEach(sequence -> batches.add(withCache(sequence)));
     } else {
@@ -69,7 +77,7 @@ final class Nd4jAttention implements AttentionOps {
       throw new IllegalArgumentException("on ND4J, sequences cannot share their beginning");
     }
     int[] lengths = sequences.stream().mapToInt(each -> each.tokens().length).toArray();
-    int length = Nd4jBackend.paddedLength(IntStream.of(lengths).max().orElseThrow());
+    int length = paddedLength();
     PaddedRows rows = new PaddedRows("batch", lengths, length, transfers, ops);
     Nd4jTensor mask =
         config.causal() ? causalMask("batch", 0, length, length) : paddingMask(lengths, length);
@@ -103,6 +111,29 @@ final class Nd4jAttention implements AttentionOps {
     return buffers.take(name + ".mask", 1, queries, keys);
   }
 
+  private int paddedLength() {
+    return Nd4jBackend.paddedLength(
+        sequences.stream().mapToInt(each -> each.tokens().length).max().orElseThrow());
+  }
+
+  /** (1, T, T), made on the device. It hides the keys beyond a radius. */
+  private Nd4jTensor localMask(int radius) {
+    int length = paddedLength();
+    Nd4jTensor mask = buffers.take("local.mask", length, length);
+    ops.fill(0, mask);
+    ops.add(mask, transfers.range("local.keys", 0, 1, length), mask);
+    ops.subtract(mask, transfers.range("local.queries", 0, length, 1), mask);
+    ops.multiply(mask, mask, mask);
+    ops.add(mask, -Math.pow(radius + 0.5, 2), mask);
+    ops.relu(mask, mask);
+    ops.multiply(mask, MASKED / length / length, mask);
+    return buffers.take("local.mask", 1, length, length);
+  }
+
+  private @Nullable Nd4jTensor localMaskOf(int layer) {
+    return config.variant().attendsLocally(layer) ? localMask : null;
+  }
+
   /** (B · K, 1, S). */
   private Nd4jTensor paddingMask(int[] lengths, int length) {
     int entries = lengths.length * config.keyValueHeads();
@@ -115,14 +146,15 @@ final class Nd4jAttention implements AttentionOps {
   }
 
   @Override
-  public void rotate(Tensor queriesAndKeys, boolean inverse) {
-    Objects.requireNonNull(rotary).rotate(array(queriesAndKeys), inverse);
+  public void rotate(int layer, Tensor queriesAndKeys, boolean inverse) {
+    Objects.requireNonNull(config.variant().attendsLocally(layer) ? localRotary : rotary)
+        .rotate(array(queriesAndKeys), inverse);
   }
 
   @Override
   public void forward(int layer, Tensor qkv, Tensor output) {
     if (!generates()) {
-      batches.get(0).forward(array(qkv), array(qkv), array(output));
+      batches.get(0).forward(localMaskOf(layer), array(qkv), array(qkv), array(output));
       return;
     }
     int queryWidth = config.attentionWidth();
@@ -135,12 +167,13 @@ final class Nd4jAttention implements AttentionOps {
               layer, sequence.firstPosition(), own.columns(queryWidth, own.columns() - queryWidth));
       batches
           .get(i)
-          .forward(array(own), array(seen), array(output.rows(sequence.firstRow(), own.rows())));
+          .forward(
+              null, array(own), array(seen), array(output.rows(sequence.firstRow(), own.rows())));
     }
   }
 
   @Override
-  public void backward(Tensor qkv, Tensor gradOutput, Tensor gradQkv) {
-    batches.get(0).backward(array(qkv), array(gradOutput), array(gradQkv));
+  public void backward(int layer, Tensor qkv, Tensor gradOutput, Tensor gradQkv) {
+    batches.get(0).backward(localMaskOf(layer), array(qkv), array(gradOutput), array(gradQkv));
   }
 }

@@ -21,6 +21,7 @@ final class Nd4jRotary {
   Nd4jRotary(
       TransformerConfig config,
       RotaryAngles angles,
+      boolean local,
       List<Sequence> sequences,
       Buffers buffers,
       Transfers transfers,
@@ -34,7 +35,7 @@ final class Nd4jRotary {
     float[] sin = new float[rows * size];
     for (Sequence sequence : sequences) {
       for (int i = 0; i < sequence.tokens().length; i++) {
-        float[] both = angles.at(sequence.firstPosition() + i);
+        float[] both = angles.at(sequence.firstPosition() + i, local);
         int start = (sequence.firstRow() + i) * size;
         for (int at = start; at < start + size; at += half) {
           System.arraycopy(both, 0, cos, at, half);
@@ -47,9 +48,10 @@ final class Nd4jRotary {
       matrix[(half + i) * size + i] = -1;
       matrix[i * size + half + i] = 1;
     }
-    this.cosines = transfers.upload("cosines", cos, rows, 1, size);
-    this.sines = transfers.upload("sines", sin, rows, 1, size);
-    this.rotateHalf = transfers.upload("rotate-half", matrix, size, size);
+    String layers = local ? "local." : "";
+    this.cosines = transfers.upload(layers + "cosines", cos, rows, 1, size);
+    this.sines = transfers.upload(layers + "sines", sin, rows, 1, size);
+    this.rotateHalf = transfers.upload(layers + "rotate-half", matrix, size, size);
   }
 
   /** Rotates (N, heads · s) in place. */

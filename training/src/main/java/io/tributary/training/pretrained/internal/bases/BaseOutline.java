@@ -84,6 +84,10 @@ public final class BaseOutline {
     return Families.isNative(config);
   }
 
+  public HuggingFaceConfig settings() {
+    return config;
+  }
+
   /** What the headers of its weights say; empty without them. */
   public Optional<StoredTypes> inHeaders() {
     return inHeaders;

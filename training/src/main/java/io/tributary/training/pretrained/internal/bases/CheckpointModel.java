@@ -16,6 +16,7 @@ import io.tributary.training.pretrained.internal.families.Families;
 import io.tributary.training.pretrained.internal.families.Gpt2Kind;
 import io.tributary.training.pretrained.internal.families.LlamaKind;
 import io.tributary.training.pretrained.internal.families.ModelKind;
+import io.tributary.training.pretrained.internal.families.ModernBertKind;
 import io.tributary.training.pretrained.internal.families.PartList;
 import io.tributary.training.pretrained.internal.families.UnknownKeys;
 import io.tributary.training.pretrained.internal.families.VisionKind;
@@ -77,11 +78,14 @@ public final class CheckpointModel {
     return Malformed.checked(
         config.path(),
         () ->
-            Families.isEncoder(family)
-                ? BertKind.of(config, file, family)
-                : Families.isLikeLlama(family)
-                    ? new LlamaKind(config)
-                    : new Gpt2Kind(config, file));
+            switch (family) {
+              case MODERNBERT -> new ModernBertKind(config, file);
+              case GPT2 -> new Gpt2Kind(config, file);
+              default ->
+                  Families.isEncoder(family)
+                      ? BertKind.of(config, file, family)
+                      : new LlamaKind(config);
+            });
   }
 
   public StoredHeads heads() {

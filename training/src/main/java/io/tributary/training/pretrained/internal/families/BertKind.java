@@ -24,7 +24,8 @@ import java.util.Optional;
  * BERT (Devlin et al., 2019): learned positions, a norm after the embeddings and after each
  * sublayer. {@link BertTensors} says which tensor goes where.
  *
- * <p>RoBERTa, XLM-R and DistilBERT have the same blocks. Their heads are {@code StoredHeads}.
+ * <p>RoBERTa, XLM-R, CamemBERT and DistilBERT have the same blocks. Their heads are {@code
+ * StoredHeads}.
  */
 public final class BertKind implements ModelKind {
   static final Map<String, FeedForwardRules.Kind> ACTIVATIONS =
@@ -89,7 +90,15 @@ public final class BertKind implements ModelKind {
             config.number("layer_norm_eps", 1e-12),
             config.choice("hidden_act", "gelu", ACTIVATIONS)),
         BertTensors.named(prefix, old),
-        new BaseVariant(false, false, null, null, padding, false));
+        new BaseVariant(
+            false,
+            false,
+            null,
+            null,
+            padding,
+            false,
+            family == Checkpoint.Family.CAMEMBERT ? true : null,
+            null));
   }
 
   /**

@@ -34,7 +34,14 @@ record HeadNames(
               "classifier",
               "vocab_projector",
               new Masked("vocab_transform", "vocab_layer_norm", "vocab_projector"));
-      case ROBERTA, XLM_ROBERTA ->
+      case MODERNBERT ->
+          new HeadNames(
+              "head.dense",
+              "classifier",
+              "classifier",
+              "decoder",
+              new Masked("head.dense", "head.norm", "decoder"));
+      case ROBERTA, XLM_ROBERTA, CAMEMBERT ->
           new HeadNames(
               "classifier.dense",
               "classifier.out_proj",

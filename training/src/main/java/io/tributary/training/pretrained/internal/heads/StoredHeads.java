@@ -65,7 +65,10 @@ public final class StoredHeads {
   }
 
   private boolean hasMaskedHead() {
-    return names.masked() != null && has(names.masked().transform() + ".weight");
+    // ModernBERT's classifiers have the same hidden layer.
+    return names.masked() != null
+        && has(names.masked().transform() + ".weight")
+        && (family != Checkpoint.Family.MODERNBERT || has(names.vocabulary() + ".bias"));
   }
 
   /** An encoder's head for masked tokens; without a trained one, the token embedding alone. */
@@ -78,6 +81,9 @@ public final class StoredHeads {
   public void describe(TransformerConfig model, PartList to) {
     if (!model.head().languageModel()) {
       to.linearIfThere(pooler(), ModelTensors.POOLER);
+      to.layout()
+          .find(ModelTensors.gain(ModelTensors.POOLER_NORM))
+          .ifPresent(gain -> to.vector(names.masked().norm() + ".weight", gain.name()));
       to.linearIfThere(
           model.head().perToken() ? names.tagger() : names.classifier(), ModelTensors.CLASSIFIER);
     } else if (Families.isEncoder(family) && model.base().classifier()) {
@@ -91,9 +97,11 @@ public final class StoredHeads {
     to.vector(
         either(masked.norm() + ".gamma", masked.norm() + ".weight"),
         ModelTensors.gain(ModelTensors.HEAD_NORM));
-    to.vector(
-        either(masked.norm() + ".beta", masked.norm() + ".bias"),
-        ModelTensors.bias(ModelTensors.HEAD_NORM));
+    to.layout()
+        .find(ModelTensors.bias(ModelTensors.HEAD_NORM))
+        .ifPresent(
+            bias ->
+                to.vector(either(masked.norm() + ".beta", masked.norm() + ".bias"), bias.name()));
     String outer = masked.bias() + ".bias";
     String inner = names.vocabulary() + ".bias";
     to.vector(

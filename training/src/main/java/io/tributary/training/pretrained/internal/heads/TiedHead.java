@@ -26,7 +26,9 @@ public final class TiedHead {
     String embedding =
         Families.prefixIn(family, file)
             + (Families.isEncoder(family)
-                ? "embeddings.word_embeddings"
+                ? (family == Checkpoint.Family.MODERNBERT
+                    ? "embeddings.tok_embeddings"
+                    : "embeddings.word_embeddings")
                 : gpt2 ? "wte" : "embed_tokens")
             + ".weight";
     if (!file.tensors().containsKey(embedding)) {

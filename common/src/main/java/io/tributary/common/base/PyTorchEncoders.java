@@ -1,0 +1,179 @@
+package io.tributary.common.base;
+
+import io.tributary.common.config.Kinds;
+import io.tributary.common.model.Architecture;
+import io.tributary.common.model.Architecture.Role;
+import io.tributary.common.model.BaseModel;
+import io.tributary.common.model.FeedForwardRules;
+import io.tributary.common.model.HeadRules;
+import io.tributary.common.model.NormRules;
+import io.tributary.common.model.PositionRules;
+import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.model.TuningRules;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Describes ModernBERT and CamemBERT for the PyTorch engine. The sites, begun jobs and weights of
+ * releases up to f0be87fc know them only so.
+ */
+@NullMarked
+public final class PyTorchEncoders {
+  private final TransformerConfig model;
+  private final int width;
+  private final List<Architecture.Tensor> tensors = new ArrayList<>();
+
+  private PyTorchEncoders(TransformerConfig model) {
+    this.model = model;
+    this.width = model.width();
+  }
+
+  /** Whether it is one of the two, as the built-in engine describes them. */
+  public static boolean isNative(@Nullable BaseModel base) {
+    return base != null
+        && base.variant() != null
+        && (base.variant().camembert() != null || base.variant().modernBert() != null);
+  }
+
+  /** Returns any other checkpoint as it is. */
+  public static Pretrained describe(Pretrained read) {
+    return isNative(read.model().base())
+        ? Kinds.with(read, "model", new PyTorchEncoders(read.model()).described())
+        : read;
+  }
+
+  private TransformerConfig described() {
+    boolean modern = model.variant().modernBert() != null;
+    boolean masked = model.head().languageModel();
+    String output = modern ? listModernBert() : listCamembert();
+    BaseModel base = model.base();
+    Architecture architecture =
+        new Architecture(
+            modern ? "modernbert" : "camembert",
+            model.contextLength(),
+            output,
+            Architecture.grouped(tensors));
+    return model
+        .edit()
+        .position(PositionRules.LEARNED)
+        .norm(NormRules.LAYER_NORM)
+        .feedForward(FeedForwardRules.GELU)
+        .biases(true)
+        .head(masked ? HeadRules.languageModel(model.head().kind(), true) : model.head())
+        .tuning(TuningRules.lora(8, 16, TuningRules.BLOCK_LAYERS.toArray(String[]::new)))
+        .base(
+            new BaseModel(
+                base.name(),
+                base.revision(),
+                base.digest(),
+                base.bytes(),
+                false,
+                base.classifier() && !masked,
+                null,
+                base.chatFormat(),
+                architecture))
+        .build();
+  }
+
+  /** Lists the tensors in the order of transformers, and returns the name of the output layer. */
+  private String listModernBert() {
+    add("model.embeddings.tok_embeddings.weight", Role.EMBEDDING, model.vocabularySize(), width);
+    norm("model.embeddings.norm", Role.OTHER);
+    for (int layer = 0; layer < model.layers(); layer++) {
+      String at = "model.layers." + layer + ".";
+      if (layer > 0) {
+        norm(at + "attn_norm", Role.OTHER);
+      }
+      linear(at + "attn.Wqkv", Role.ATTENTION_INPUT, 3 * width, width);
+      linear(at + "attn.Wo", Role.ATTENTION_OUTPUT, width, width);
+      norm(at + "mlp_norm", Role.OTHER);
+      linear(at + "mlp.Wi", Role.FEEDFORWARD_INPUT, 2 * model.feedForwardWidth(), width);
+      linear(at + "mlp.Wo", Role.FEEDFORWARD_OUTPUT, width, model.feedForwardWidth());
+    }
+    norm("model.final_norm", Role.OTHER);
+    Role hidden = model.base().pooler() ? Role.OTHER : Role.NEW;
+    linear("head.dense", hidden, width, width);
+    norm("head.norm", hidden);
+    if (!model.head().languageModel()) {
+      return classifier("classifier");
+    }
+    if (!model.head().tied()) {
+      linear("decoder", Role.HEAD, model.vocabularySize(), width);
+    }
+    add("decoder.bias", Role.OTHER, model.vocabularySize());
+    return "decoder";
+  }
+
+  private String listCamembert() {
+    String output = "lm_head.decoder";
+    if (model.head().languageModel()) {
+      add("lm_head.bias", Role.OTHER, model.vocabularySize());
+      linear("lm_head.dense", Role.OTHER, width, width);
+      norm("lm_head.layer_norm", Role.OTHER);
+      if (model.head().tied()) {
+        add(output + ".weight", Role.HEAD, model.vocabularySize(), width);
+      } else {
+        linear(output, Role.HEAD, model.vocabularySize(), width);
+      }
+    } else if (model.head().perToken()) {
+      output = classifier("classifier");
+    } else {
+      headLayer("classifier.dense", model.base().pooler(), width);
+      output = classifier("classifier.out_proj");
+    }
+    String embeddings = "roberta.embeddings.";
+    if (!Boolean.TRUE.equals(model.head().tied())) {
+      add(embeddings + "word_embeddings.weight", Role.EMBEDDING, model.vocabularySize(), width);
+    }
+    add(embeddings + "token_type_embeddings.weight", Role.EMBEDDING, 1, width);
+    norm(embeddings + "LayerNorm", Role.OTHER);
+    add(
+        embeddings + "position_embeddings.weight",
+        Role.EMBEDDING,
+        model.variant().firstPosition() + model.contextLength(),
+        width);
+    for (int layer = 0; layer < model.layers(); layer++) {
+      String at = "roberta.encoder.layer." + layer + ".";
+      for (String part : List.of("query", "key", "value")) {
+        linear(at + "attention.self." + part, Role.ATTENTION_INPUT, width, width);
+      }
+      linear(at + "attention.output.dense", Role.ATTENTION_OUTPUT, width, width);
+      norm(at + "attention.output.LayerNorm", Role.OTHER);
+      linear(at + "intermediate.dense", Role.FEEDFORWARD_INPUT, model.feedForwardWidth(), width);
+      linear(at + "output.dense", Role.FEEDFORWARD_OUTPUT, width, model.feedForwardWidth());
+      norm(at + "output.LayerNorm", Role.OTHER);
+    }
+    return output;
+  }
+
+  private String classifier(String name) {
+    headLayer(name, model.base().classifier(), model.head().classes());
+    return name;
+  }
+
+  private void headLayer(String name, boolean stored, int outputs) {
+    Role role = stored ? Role.CLASSIFIER : Role.NEW;
+    add(name + ".weight", role, outputs, width);
+    add(name + ".bias", role, outputs);
+  }
+
+  private void linear(String name, Role role, int outputs, int inputs) {
+    add(name + ".weight", role, outputs, inputs);
+    if (model.biases()) {
+      add(name + ".bias", Role.OTHER, outputs);
+    }
+  }
+
+  private void norm(String name, Role role) {
+    add(name + ".weight", role, width);
+    if (model.biases()) {
+      add(name + ".bias", role, width);
+    }
+  }
+
+  private void add(String name, Role role, Integer... shape) {
+    tensors.add(new Architecture.Tensor(name, List.of(shape), role, null));
+  }
+}
