@@ -115,6 +115,8 @@ class Case:
             script.write_text(code.replace(f'path = "{export.name}"', f"path = {str(export)!r}"), encoding="utf-8")
             made = runpy.run_path(str(script))
             self.require_logits(made["model"], f"the card of {export.name}")
+            if document := self.ours.get("document"):
+                self.require("logits of a document", (made["logits"](document["text"]) - torch.tensor(document["logits"])).abs().max())
 
     def check_merged(self) -> None:
         model, loading = self.auto.from_pretrained(self.directory / "merged", output_loading_info=True)
@@ -128,7 +130,8 @@ class Case:
         if (self.directory / "zero").exists():
             self.backward(logits)
             moved, zero = (load_file(self.directory / each / "model.safetensors") for each in ("gradient", "zero"))
-            theirs = {name: each.grad for name, each in model.named_parameters() if "token_type" not in name}
+            stored = {id(model.get_parameter(name)): name for name in zero}  # a tied tensor has two names
+            theirs = {stored[id(each)]: each.grad for name, each in model.named_parameters() if "token_type" not in name}
             self.require_gradients("all weights", {name: moved[name] - zero[name] for name in zero}, theirs)
 
     def check_adapter(self, adapter: Path) -> None:

@@ -68,11 +68,16 @@ class Attempt:
     def autocast(self) -> AbstractContextManager[Any]:
         return torch.enable_grad() if self.dtype == torch.float32 else torch.autocast(self.tuned.device.type, self.dtype)
 
+    def summed_loss(self, logits: torch.Tensor, examples: list[Json]) -> torch.Tensor:
+        if self.batch.get("logitGradients"):  # the windows of a document, whose loss Java computes
+            return (logits * logits.new_tensor([[float(value) for value in each["values"]] for each in examples])).sum()
+        return self.forward.loss(logits, examples, self.batch.get("classWeights", ()))
+
     def add_whole(self, examples: list[Json], scale: float) -> None:
         with self.memory.bounded():
             with self.autocast():
                 logits = self.forward.logits(examples)
-            loss = self.forward.loss(logits, examples, self.batch.get("classWeights", ())) / self.batch["targets"]
+            loss = self.summed_loss(logits, examples) / self.batch["targets"]
         del logits  # the backward pass does not need them, and they are the largest tensor
         self.tuned.add_gradient(loss * scale, scale, self.gradient)
         self.loss += loss.detach()

@@ -32,7 +32,7 @@ public final class TextTagger implements AutoCloseable {
     this.weights = weights;
     this.tags = tags;
     this.classes = config.head().classes();
-    this.encoder = new TextInput.Encoder(tokenizer, config.contextLength(), false);
+    this.encoder = new TextInput.Encoder(tokenizer, config, false);
     this.batch = TokenBatch.of(config, 1);
     this.engine = ModelEngines.open(config, 1, false);
   }

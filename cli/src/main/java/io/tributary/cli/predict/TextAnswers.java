@@ -49,7 +49,7 @@ final class TextAnswers implements AutoCloseable {
         pairs || head.pairs() == null,
         "the model reads pairs of texts: name two columns, as by --text FIRST,SECOND");
     columns = names.stream().map(name -> table.column(name, "--text")).toList();
-    encoder = Usage.checked(() -> new TextInput.Encoder(tokenizer, config.contextLength(), pairs));
+    encoder = Usage.checked(() -> new TextInput.Encoder(tokenizer, config, pairs));
     classifier = new TextClassifier(config, model.weights().get());
   }
 

@@ -67,9 +67,7 @@ public final class TargetTexts implements RecordExamples {
     this.head = job.model().head();
     this.reader = TargetReader.of(job);
     this.absent = new LinkedHashSet<>(reader.names());
-    TextInput.Encoder encoder =
-        new TextInput.Encoder(
-            tokenizer, job.model().textConfig().contextLength(), head.pairs() != null);
+    TextInput.Encoder encoder = new TextInput.Encoder(tokenizer, model, head.pairs() != null);
     this.texts = dataset.encodeEach("targets " + tokenizer.digest(), text -> encode(encoder, text));
     this.windows = new int[texts.count()];
     for (int i = 0; i < windows.length; i++) {
@@ -219,7 +217,7 @@ public final class TargetTexts implements RecordExamples {
   public List<String> warnings() {
     long windowed = IntStream.of(windows).filter(count -> count > 1).count();
     List<String> warnings = new ArrayList<>();
-    if (windowed > 0) {
+    if (windowed > 0 && head.window() == null) {
       warnings.add(
           windowed
               + " texts are longer than model.context-length: they are read whole, in overlapping windows");

@@ -64,6 +64,7 @@ public final class FineTuningDefaults {
     SOLVED_HEAD_2(Release.F0BE87FC, Sites.NEWER),
     CONTINUED_HEAD(Release.F0BE87FC, Sites.NEWER),
     NATIVE_ENCODERS(Release.F0BE87FC, Sites.NEWER),
+    WHOLE_TEXTS(Release.F0BE87FC, Sites.NEWER),
     ROUNDS_BY_SIZE(Release.F0BE87FC, Sites.ALL);
 
     /** The releases that read {@code model.from}, newest first. */
@@ -217,7 +218,13 @@ public final class FineTuningDefaults {
   void fillModel(Pretrained.Tokens tokens) {
     fill(
         "model.context-length",
-        readsImages ? model.contextLength() : Math.min(model.contextLength(), writes ? 256 : 512),
+        readsImages
+            ? model.contextLength()
+            : Math.min(
+                model.contextLength(),
+                Math.max(
+                    writes ? 256 : 512,
+                    stated.keys().at("/model/head/window").asInt(inheritedWindow().orElse(0)))),
         USUAL + ", within the checkpoint's positions");
     fill("model.tuning.kind", "lora", USUAL);
     if (tunes("lora")) {
@@ -237,6 +244,32 @@ public final class FineTuningDefaults {
         && stated.takes(NewDefault.BEGIN_TOKEN)) {
       fill("data.begin-token", true, "the checkpoint's tokenizer adds one");
     }
+  }
+
+  /** Fills the window of a job that states none. */
+  void fillWindow(boolean embedsSentences) {
+    if (!stated.takes(NewDefault.WHOLE_TEXTS)
+        || !TextWindows.suit(model)
+        || is("model.head.pairs", "true")) {
+      return;
+    }
+    String key = "model.head.window";
+    int context = job.at("/model/context-length").asInt();
+    inheritedWindow()
+        .ifPresent(
+            window ->
+                fill(key, Math.min(window, context), "as in the model that the job starts from"));
+    fill(
+        key,
+        stated.states("model.context-length")
+            ? context
+            : TextWindows.usual(
+                model.head(), embedsSentences && !stated.startsFromWeights(), context),
+        "default: a longer text is read whole, in windows");
+  }
+
+  private Optional<Integer> inheritedWindow() {
+    return Optional.ofNullable(Objects.requireNonNullElse(stated.start(), model).head().window());
   }
 
   void fillRounds(IntSupplier sites) {

@@ -102,7 +102,13 @@ final class FineTuningResolver {
       defaults.fillUnderNoisyHead();
     }
     defaults.fillModel(checkpoint.tokens());
-    addModel(model, pooling);
+    addModel(TextWindows.with(model, null), pooling);
+    Integer window = asked.statedHead.window();
+    if (window == null) {
+      defaults.fillWindow(checkpoint.embedsSentences());
+    } else if (window > 0) {
+      addWindow(window);
+    }
     defaults.fillRounds(sites);
     defaults.fillTraining(solvesHead, checkpoint.classes());
     defaults.fillLast(JobKeys.job(job, stated.source()), checkpoint);
@@ -183,6 +189,16 @@ final class FineTuningResolver {
     } else if (answers != null && !answers.equals(asked.classes())) {
       orderClasses(job.withObjectProperty("data"), answers);
     }
+  }
+
+  private void addWindow(int window) {
+    int context = job.at("/model/context-length").asInt();
+    if (window > context) {
+      throw asked.refused(
+          "model.head.window is %d but the model reads at most %d tokens at once: lower it"
+              .formatted(window, context));
+    }
+    fill("model.head.window", window, "stated");
   }
 
   private void replaceTokensByIds() {

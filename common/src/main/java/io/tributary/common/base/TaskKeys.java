@@ -80,11 +80,19 @@ final class TaskKeys {
   }
 
   /** What a job may say of its head. The rest follows from the model and the classes. */
-  record StatedHead(HeadRules.Pooling pooling, List<Double> prior) {}
+  record StatedHead(HeadRules.Pooling pooling, List<Double> prior, Integer window) {
+    StatedHead {
+      if (window != null && window != 0 && window < TextWindows.MIN_STATED) {
+        throw new IllegalArgumentException(
+            "model.head.window is %d but must be at least %d tokens, or 0 for no window"
+                .formatted(window, TextWindows.MIN_STATED));
+      }
+    }
+  }
 
   static StatedHead statedHead(ObjectNode job, String source) {
     if (!job.get("model").hasNonNull("head")) {
-      return new StatedHead(null, null);
+      return new StatedHead(null, null, null);
     }
     ObjectNode keys = job.objectNode();
     keys.putObject("model").set("head", job.at("/model/head"));

@@ -20,6 +20,8 @@ import java.util.List;
  * @param deviation regression: how much of the label one unit of the logit stands for
  * @param prior the share of each class that a new head answers before any training; null for equal
  *     ones
+ * @param window a text with more tokens than this, or than the context, is read in several windows.
+ *     With null, a classifier cuts it off
  */
 public record HeadRules(
     Kind kind,
@@ -30,7 +32,8 @@ public record HeadRules(
     Boolean pairs,
     Double mean,
     Double deviation,
-    List<Double> prior) {
+    List<Double> prior,
+    Integer window) {
   /** The next token, by the token embedding. */
   public static final HeadRules CAUSAL_LM = builder().build();
 
@@ -117,6 +120,11 @@ public record HeadRules(
       Checks.absent(
           "data.pairs", pairs, "classification, multi-label and regression with model.from");
     }
+    if (kind.languageModel() || pairs != null) {
+      Checks.absent("model.head.window", window, "classifiers and taggers of single texts");
+    } else if (window != null) {
+      Checks.range("model.head.window", window, 1, TransformerConfig.MAX_SIZE);
+    }
     if (kind != Kind.REGRESSION) {
       Checks.absent(
           "the scaling of data.label", mean != null ? mean : deviation, "objective: regression");
@@ -146,6 +154,20 @@ public record HeadRules(
     return prior == null
         ? new Initializer.Zeros()
         : new Initializer.Values(prior.stream().map(StrictMath::log).toList());
+  }
+
+  /** A head without a window. */
+  public HeadRules(
+      Kind kind,
+      Boolean tied,
+      Pooling pooling,
+      Integer classes,
+      Integer predictedTokens,
+      Boolean pairs,
+      Double mean,
+      Double deviation,
+      List<Double> prior) {
+    this(kind, tied, pooling, classes, predictedTokens, pairs, mean, deviation, prior, null);
   }
 
   /** A head without a prior. */
@@ -209,6 +231,7 @@ public record HeadRules(
           "model.head.pooling is family but must be mean or first without model.from: leave it out");
     }
     Checks.absent("model.head.prior", prior, "jobs with model.from");
+    Checks.absent("model.head.window", window, "jobs with model.from");
     Checks.absent(
         "data.pairs", pairs, "classification, multi-label and regression with model.from");
     if (needsAnnotations()) {
@@ -266,6 +289,7 @@ public record HeadRules(
     private Double mean;
     private Double deviation;
     private List<Double> prior;
+    private Integer window;
 
     private Builder() {}
 
@@ -314,10 +338,15 @@ public record HeadRules(
       return this;
     }
 
+    public Builder window(Integer window) {
+      this.window = window;
+      return this;
+    }
+
     /** Makes the record, with the checks of its constructor. */
     public HeadRules build() {
       return new HeadRules(
-          kind, tied, pooling, classes, predictedTokens, pairs, mean, deviation, prior);
+          kind, tied, pooling, classes, predictedTokens, pairs, mean, deviation, prior, window);
     }
   }
 }

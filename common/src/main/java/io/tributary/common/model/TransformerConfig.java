@@ -290,6 +290,7 @@ public record TransformerConfig(
               .formatted(base, head.kind()));
     }
     Checks.absent("data.pairs", head.pairs(), "models of texts");
+    Checks.absent("model.head.window", head.window(), "models of texts");
     Checks.absent(
         "model.tuning.tokens",
         tuning.tokens() == null || tuning.tokens().isEmpty() ? null : tuning.tokens(),

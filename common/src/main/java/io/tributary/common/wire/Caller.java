@@ -115,6 +115,9 @@ public record Caller(
   /** The same for ModernBERT and CamemBERT on the built-in engine. */
   public static final String ENCODERS = "encoders/1";
 
+  /** The same for {@code model.head.window}. */
+  public static final String WINDOWS = "windows/1";
+
   /** All that this version knows. */
   public static final List<String> CAPABILITIES =
       List.of(
@@ -135,6 +138,7 @@ public record Caller(
           SOLVED_HEADS_2,
           NOISY_HEADS,
           ENCODERS,
+          WINDOWS,
           VISION,
           VISION_2,
           TRAINED_TOKENS,

@@ -1,10 +1,13 @@
 package io.tributary.training.engine;
 
+import io.tributary.common.base.TextWindows;
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.tags.TagSet;
 import java.util.Arrays;
+import java.util.Objects;
+import java.util.function.IntUnaryOperator;
 
 /**
  * One step's examples, for any head and stack: B sequences of T tokens, what is to be answered, and
@@ -34,6 +37,9 @@ public final class TokenBatch {
   private TagSet tags;
   private ClassWeights classWeights = ClassWeights.NONE;
   private final float[][] values; // by sequence
+  private final Document[] documents; // by sequence
+  private int pooledWindow; // 0 where long texts are cut off
+  private boolean holdsLogitGradients;
   private final BatchImage[] images; // by sequence
 
   /**
@@ -61,6 +67,7 @@ public final class TokenBatch {
     this.types = new byte[sequences * length];
     this.values = new float[sequences][];
     this.images = new BatchImage[sequences];
+    this.documents = new Document[sequences];
     this.continued = new boolean[sequences];
     clear();
   }
@@ -69,7 +76,9 @@ public final class TokenBatch {
   public static TokenBatch of(TextModelConfig config, int sequences) {
     int length = config.contextLength();
     int source = config.stack() == Stack.ENCODER_DECODER ? length : 0;
-    return new TokenBatch(sequences, length, source, targetSlots(config, sequences));
+    TokenBatch batch = new TokenBatch(sequences, length, source, targetSlots(config, sequences));
+    batch.pooledWindow = TextWindows.arePooled(config) ? TextWindows.length(config) : 0;
+    return batch;
   }
 
   /** Number of answers that a model gives to B sequences. */
@@ -102,6 +111,8 @@ public final class TokenBatch {
     Arrays.fill(types, (byte) 0);
     Arrays.fill(values, null);
     Arrays.fill(images, null);
+    Arrays.fill(documents, null);
+    holdsLogitGradients = false;
     Arrays.fill(continued, false);
   }
 
@@ -148,6 +159,7 @@ public final class TokenBatch {
     }
     values[sequence] = one.values[0];
     images[sequence] = one.images[0];
+    documents[sequence] = one.documents[0];
     setTagged(sequence, one.tags, one.continued[0]);
   }
 
@@ -155,6 +167,62 @@ public final class TokenBatch {
   public void setInput(int sequence, int position, int token) {
     inputs[sequence * length + position] = token;
     present[sequence * length + position] = true;
+  }
+
+  /**
+   * Sets an empty sequence to a classifier's text. A long one becomes a {@link #document} if the
+   * model has a window, and is else cut off.
+   */
+  public void setText(int sequence, int[] prefix, IntUnaryOperator token, int count, int[] suffix) {
+    Document text =
+        pooledWindow > 0
+            ? new Document(prefix, token, count, suffix, pooledWindow)
+            : new Document(
+                prefix,
+                token,
+                Math.min(count, length - prefix.length - suffix.length),
+                suffix,
+                length);
+    text.fill(0, this, sequence);
+    documents[sequence] = text.windows() > 1 ? text : null;
+  }
+
+  /** The text of a sequence whose inputs hold only the first of several windows; else null. */
+  public Document document(int sequence) {
+    return documents[sequence];
+  }
+
+  public boolean hasDocuments() {
+    return Arrays.stream(documents).anyMatch(Objects::nonNull);
+  }
+
+  /** Returns a copy of a classifier's batch in which the documents' sequences are empty. */
+  TokenBatch withoutDocuments() {
+    TokenBatch copy = new TokenBatch(sequences, length, sources.length / sequences, sequences);
+    copy.classWeights = classWeights;
+    for (int sequence = 0; sequence < sequences; sequence++) {
+      if (documents[sequence] == null) {
+        int row = sequence * length;
+        System.arraycopy(inputs, row, copy.inputs, row, length);
+        System.arraycopy(present, row, copy.present, row, length);
+        copy.targets[sequence] = targets[sequence];
+        copy.values[sequence] = values[sequence];
+      }
+    }
+    return copy;
+  }
+
+  /** Gives a sequence the gradient of its logits in place of a target. All sequences need one. */
+  void setLogitGradient(int sequence, float[] gradient) {
+    setValues(sequence, gradient);
+    holdsLogitGradients = true;
+  }
+
+  /**
+   * Whether its {@link #value}s are gradients of the logits. An engine's loss means nothing then.
+   */
+  public boolean holdsLogitGradients() {
+    return holdsLogitGradients;
   }
 
   /** Makes a sequence an image, whose class token and patches fill all positions. */

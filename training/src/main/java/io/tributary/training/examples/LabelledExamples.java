@@ -5,8 +5,8 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
 /**
- * Classification: each text is an example, cut off at T tokens with the tokenizer's prefix and
- * suffix around it; positions behind it are absent. What is held out are whole examples.
+ * Classification: each text is an example, whole or cut off at T tokens, with the tokenizer's
+ * prefix and suffix around it; positions behind it are absent. What is held out are whole examples.
  *
  * <p>Whether a text is held out follows from what a model reads of it and the job's seed alone, not
  * from its place or from other texts: a site may get new texts between rounds, and none that was
@@ -29,6 +29,17 @@ public final class LabelledExamples implements SplitExamples {
    */
   public LabelledExamples(
       LabelledTexts texts, TokenMarks marks, int contextLength, double heldOutShare, long seed) {
+    this(texts, marks, contextLength, false, heldOutShare, seed);
+  }
+
+  /** The same for a model that may read texts whole. */
+  public LabelledExamples(
+      LabelledTexts texts,
+      TokenMarks marks,
+      int contextLength,
+      boolean whole,
+      double heldOutShare,
+      long seed) {
     if (texts.count() < 2) {
       throw new IllegalArgumentException(
           "there are " + texts.count() + " labelled texts: at least 2 are needed");
@@ -42,13 +53,14 @@ public final class LabelledExamples implements SplitExamples {
     this.marks = marks;
     this.contextLength = contextLength;
     HeldOutSplit split =
-        new HeldOutSplit(texts.count(), i -> read(texts.get(i)), heldOutShare, seed);
+        new HeldOutSplit(texts.count(), i -> read(texts.get(i), whole), heldOutShare, seed);
     this.heldOut = split.heldOut();
     this.training = split.training();
   }
 
-  private IntStream read(LabelledTexts.Labelled text) {
-    return LongStream.range(text.start(), text.start() + kept(text)).mapToInt(texts.text()::token);
+  private IntStream read(LabelledTexts.Labelled text, boolean whole) {
+    return LongStream.range(text.start(), whole ? text.end() : text.start() + kept(text))
+        .mapToInt(texts.text()::token);
   }
 
   private int kept(LabelledTexts.Labelled text) {
@@ -118,17 +130,12 @@ public final class LabelledExamples implements SplitExamples {
       LabelledTexts.Labelled text,
       TokenBatch batch,
       int sequence) {
-    int kept = (int) Math.min(text.end() - text.start(), batch.length() - marks.around());
-    int at = 0;
-    for (int token : marks.prefix()) {
-      batch.setInput(sequence, at++, token);
-    }
-    for (int i = 0; i < kept; i++) {
-      batch.setInput(sequence, at++, tokens.token(text.start() + i));
-    }
-    for (int token : marks.suffix()) {
-      batch.setInput(sequence, at++, token);
-    }
+    batch.setText(
+        sequence,
+        marks.prefix(),
+        i -> tokens.token(text.start() + i),
+        (int) Math.min(Integer.MAX_VALUE, text.end() - text.start()),
+        marks.suffix());
     batch.setLabel(sequence, text.label());
   }
 }

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * A text with a tag for each word. One that is longer than the context is read in overlapping
- * windows, and each word is asked for in exactly one of them.
+ * A text with a tag for each word. One that is longer than the model's window is read in
+ * overlapping windows, and each word is asked for in exactly one of them.
  */
 public final class TaggedText implements EncodedText {
   /** At an edge inside the text, one part of so many of a window is only context. */

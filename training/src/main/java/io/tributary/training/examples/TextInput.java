@@ -1,6 +1,8 @@
 package io.tributary.training.examples;
 
+import io.tributary.common.base.TextWindows;
 import io.tributary.common.config.Checks;
+import io.tributary.common.model.TextModelConfig;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.tokens.PairPart;
 import io.tributary.training.tokens.TextTokenizer;
@@ -11,15 +13,17 @@ import java.util.stream.Stream;
 
 /**
  * One sequence as a model reads it: a text or a pair of texts, with the special tokens, cut to the
- * context.
+ * context unless the model pools windows.
  */
 public final class TextInput {
   private final int[] tokens;
   private final int[] types; // null: all 0
   private final int textTokens;
   private final boolean truncated;
+  private final int wholeFrom; // where a text that is kept whole begins; else −1
 
-  private TextInput(int[] tokens, int[] types, int textTokens, int room) {
+  private TextInput(int[] tokens, int[] types, int textTokens, int room, int wholeFrom) {
+    this.wholeFrom = wholeFrom;
     this.tokens = tokens;
     this.types = types;
     this.textTokens = textTokens;
@@ -31,6 +35,7 @@ public final class TextInput {
     private final TextTokenizer tokenizer;
     private final List<PairPart> template; // null for single texts
     private final int room;
+    private final boolean whole;
 
     /**
      * Looks at no text yet.
@@ -38,6 +43,20 @@ public final class TextInput {
      * @throws IllegalArgumentException if the special tokens leave no room
      */
     public Encoder(TextTokenizer tokenizer, int contextLength, boolean pairs) {
+      this(tokenizer, contextLength, pairs, false);
+    }
+
+    /** Reads texts as this model does. */
+    public Encoder(TextTokenizer tokenizer, TextModelConfig model, boolean pairs) {
+      this(
+          tokenizer,
+          pairs ? model.contextLength() : TextWindows.length(model),
+          pairs,
+          TextWindows.arePooled(model));
+    }
+
+    private Encoder(TextTokenizer tokenizer, int contextLength, boolean pairs, boolean whole) {
+      this.whole = whole;
       this.tokenizer = tokenizer;
       this.template = pairs ? tokenizer.pairTemplate() : null;
       int special =
@@ -52,16 +71,15 @@ public final class TextInput {
     }
 
     TextInput single(int[] text) {
+      int kept = whole ? text.length : Math.min(room, text.length);
       return new TextInput(
-          Stream.of(
-                  tokenizer.prefix(),
-                  Arrays.copyOf(text, Math.min(room, text.length)),
-                  tokenizer.suffix())
+          Stream.of(tokenizer.prefix(), Arrays.copyOf(text, kept), tokenizer.suffix())
               .flatMapToInt(IntStream::of)
               .toArray(),
           null,
           text.length,
-          room);
+          kept,
+          whole ? tokenizer.prefix().length : -1);
     }
 
     /** Two texts, of which the longer is cut first, as by transformers' {@code longest_first}. */
@@ -86,7 +104,7 @@ public final class TextInput {
             });
       }
       return new TextInput(
-          tokens.build().toArray(), types.build().toArray(), one.length + other.length, room);
+          tokens.build().toArray(), types.build().toArray(), one.length + other.length, room, -1);
     }
 
     TextTokenizer tokenizer() {
@@ -115,6 +133,15 @@ public final class TextInput {
 
   /** Sets the inputs of an empty sequence. */
   public void fill(TokenBatch batch, int sequence) {
+    if (wholeFrom >= 0) {
+      batch.setText(
+          sequence,
+          Arrays.copyOf(tokens, wholeFrom),
+          i -> tokens[wholeFrom + i],
+          textTokens,
+          Arrays.copyOfRange(tokens, wholeFrom + textTokens, tokens.length));
+      return;
+    }
     for (int i = 0; i < tokens.length; i++) {
       batch.setInput(sequence, i, tokens[i]);
       batch.setType(sequence, i, types == null ? 0 : types[i]);
@@ -125,7 +152,7 @@ public final class TextInput {
     return PackedInts.join(
         tokens,
         types == null ? new int[0] : types,
-        new int[] {textTokens, truncated ? 0 : textTokens});
+        new int[] {textTokens, truncated ? 0 : textTokens, wholeFrom});
   }
 
   static TextInput unpack(int[] packed) {
@@ -134,6 +161,7 @@ public final class TextInput {
         parts.get(0),
         parts.get(1).length == 0 ? null : parts.get(1),
         parts.get(2)[0],
-        parts.get(2)[1]);
+        parts.get(2)[1],
+        parts.get(2).length > 2 ? parts.get(2)[2] : -1);
   }
 }

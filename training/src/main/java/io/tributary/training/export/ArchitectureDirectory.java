@@ -1,6 +1,7 @@
 package io.tributary.training.export;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.common.base.TextWindows;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.VisionRules;
 import io.tributary.common.store.DurableFiles;
@@ -54,6 +55,11 @@ final class ArchitectureDirectory {
                 plan.classes(),
                 padding.isEmpty() ? null : padding.get("pad_token_id").asInt())
             .write(config, weights, directory);
+    if (TextWindows.suit(config)) {
+      change(
+          directory.resolve(plan.asAdapter() ? "base_config.json" : "config.json"),
+          plan::stateWindow);
+    }
     if (pooling.isPresent()) {
       add(pooling.get(), plan, directory);
     }

@@ -1,6 +1,7 @@
 package io.tributary.training.export;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.common.base.TextWindows;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.InitialWeights;
@@ -160,6 +161,7 @@ record TunedDirectory(
       if (!tensors.classifierUntouched()) {
         nameAnswers(model);
       }
+      stateWindow(model);
       files.remove("generation_config.json");
       if (config.causal()) {
         namePadding(base.tokenizer(), model, files);
@@ -172,6 +174,13 @@ record TunedDirectory(
         asAdapter ? "base_config.json" : CONFIG,
         model.toPrettyString().getBytes(StandardCharsets.UTF_8));
     return files;
+  }
+
+  void stateWindow(ObjectNode model) {
+    model.remove(TextWindows.EXPORT_KEY);
+    if (config.head().window() != null) {
+      model.put(TextWindows.EXPORT_KEY, TextWindows.length(config));
+    }
   }
 
   /** By {@code problem_type}, pipelines choose between softmax, sigmoid and the plain number. */

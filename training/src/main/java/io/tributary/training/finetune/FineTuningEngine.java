@@ -11,6 +11,7 @@ import io.tributary.training.backend.cpu.CpuBackend;
 import io.tributary.training.backend.nd4j.Nd4jBackend;
 import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.HeadEncoder;
+import io.tributary.training.engine.PooledWindows;
 import io.tributary.training.engine.Precision;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.pretrained.internal.formats.StoredTypes;
@@ -97,6 +98,10 @@ public final class FineTuningEngine implements HeadEncoder {
 
   @Override
   public double lossAndGradient(float[] parameters, TokenBatch batch, float[] gradient) {
+    if (batch.hasDocuments()) {
+      return new PooledWindows(this, space.config, parameters, batch).lossAndGradient(gradient);
+    }
+
     return withRoom(() -> step(parameters, batch, gradient));
   }
 
@@ -163,6 +168,10 @@ public final class FineTuningEngine implements HeadEncoder {
   /** Slots without a token have zeros. */
   @Override
   public float[] logits(float[] parameters, TokenBatch batch) {
+    if (batch.hasDocuments()) {
+      return new PooledWindows(this, space.config, parameters, batch).logits();
+    }
+
     float[] all = new float[Math.multiplyExact(batch.slots(), head.answers())];
     answer(
         parameters,
@@ -175,7 +184,11 @@ public final class FineTuningEngine implements HeadEncoder {
   /** The logits are never all in memory. */
   @Override
   public void logitsAtTargets(float[] parameters, TokenBatch batch, ObjIntConsumer<float[]> each) {
-    answer(parameters, batch, true, each);
+    if (batch.hasDocuments()) {
+      HeadEncoder.super.logitsAtTargets(parameters, batch, each);
+    } else {
+      answer(parameters, batch, true, each);
+    }
   }
 
   /** Whether {@link #score} is available, which spares the download of a vocabulary's logits. */
@@ -259,6 +272,10 @@ public final class FineTuningEngine implements HeadEncoder {
 
   @Override
   public List<float[]> vectors(float[] parameters, TokenBatch batch, int width) {
+    if (batch.hasDocuments()) {
+      return new PooledWindows(this, space.config, parameters, batch).vectors(width);
+    }
+
     List<float[]> all = new ArrayList<>();
     forward(
         parameters,
@@ -282,6 +299,7 @@ public final class FineTuningEngine implements HeadEncoder {
       for (Example example : Example.of(space.config, one, true)) {
         boolean packs =
             space.backend.recordPacking().isPresent()
+                && !one.hasDocuments()
                 && example.tokens().length <= PackedRecords.MOST_TOKENS;
         if (packs) {
           backbone.prepare(example.types());

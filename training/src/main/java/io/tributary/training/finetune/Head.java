@@ -56,13 +56,19 @@ final class Head {
    */
   double loss(Tensor logits, TokenBatch batch, int[] slots, float scale) {
     HeadRules rules = space.config.head();
-    if (!rules.realTargets()) {
+    if (!rules.realTargets() && !batch.holdsLogitGradients()) {
       return crossEntropy(
           logits, IntStream.of(slots).map(batch::target).toArray(), batch.classWeights(), scale);
     }
     float[] targets = new float[slots.length * answers()];
     for (int i = 0; i < targets.length; i++) {
-      targets[i] = batch.value(slots[i / answers()], i % answers());
+      targets[i] =
+          batch.value(slots[i / answers()], i % answers())
+              * (batch.holdsLogitGradients() ? scale : 1);
+    }
+    if (batch.holdsLogitGradients()) {
+      space.backend.write(targets, logits);
+      return 0;
     }
     return space.backend.logitLoss(LogitLoss.of(rules), logits, targets, scale);
   }

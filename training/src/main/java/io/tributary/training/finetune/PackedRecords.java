@@ -73,7 +73,9 @@ public final class PackedRecords {
    */
   public boolean offer(TokenBatch one, Consumer<float[]> each) {
     List<Example> examples = Example.of(space.config, one, true);
-    if (examples.size() != 1 || examples.get(0).tokens().length > MOST_TOKENS) {
+    if (examples.size() != 1
+        || one.hasDocuments()
+        || examples.get(0).tokens().length > MOST_TOKENS) {
       return false;
     }
     Example example = examples.get(0);

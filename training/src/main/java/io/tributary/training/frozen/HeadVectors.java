@@ -14,6 +14,7 @@ import io.tributary.common.store.Sha256;
 import io.tributary.training.backend.cpu.HeadMatmuls;
 import io.tributary.training.engine.BatchImage;
 import io.tributary.training.engine.ClassWeights;
+import io.tributary.training.engine.Document;
 import io.tributary.training.engine.HeadEncoder;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.ExampleSource;
@@ -304,6 +305,17 @@ public final class HeadVectors implements AutoCloseable {
       if (batch.present(row)) {
         sha256.update(
             bytes.clear().putInt(row).putInt(batch.input(row)).putInt(batch.type(row)).flip());
+      }
+    }
+    for (int sequence = 0; sequence < batch.sequences(); sequence++) {
+      Document document = batch.document(sequence);
+      for (int i = 0; document != null && i < document.length(); i++) {
+        sha256.update(
+            bytes
+                .clear()
+                .putInt(batch.rows() + sequence)
+                .putInt(document.token().applyAsInt(i))
+                .flip());
       }
     }
     for (int value : more) {

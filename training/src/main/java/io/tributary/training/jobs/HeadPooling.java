@@ -46,7 +46,7 @@ final class HeadPooling {
     boolean encoder =
         imported.model().stack() == Stack.ENCODER && VisionRules.of(imported.model()).isEmpty();
     BaseImport base = encoder ? restored(imported) : imported;
-    TransformerConfig model = base.model();
+    TransformerConfig model = base.withExportedWindow();
     boolean pools = encoder && !model.head().perToken();
     return new Pretrained(
         model,

@@ -1,5 +1,6 @@
 package io.tributary.training.pretrained;
 
+import io.tributary.common.base.TextWindows;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.BaseFiles;
@@ -113,6 +114,18 @@ public record BaseImport(TransformerConfig model, List<String> classes) {
     } catch (IllegalArgumentException e) {
       throw UserErrorException.usage(packed + ": " + e.getMessage(), e);
     }
+  }
+
+  /** Returns the model with the window that its trained head had, if it is an export of ours. */
+  public TransformerConfig withExportedWindow() {
+    if (!TextWindows.suit(model) || !model.base().classifier()) {
+      return model;
+    }
+    HuggingFaceConfig config =
+        SourceFiles.packedIn(BaseFiles.locate(model.base())).json(SourceFiles.CONFIG);
+    return config.has(TextWindows.EXPORT_KEY)
+        ? TextWindows.with(model, config.size(TextWindows.EXPORT_KEY))
+        : model;
   }
 
   /** The size of the tokenizer's vocabulary. */

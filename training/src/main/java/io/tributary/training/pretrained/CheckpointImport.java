@@ -1,5 +1,6 @@
 package io.tributary.training.pretrained;
 
+import io.tributary.common.base.TextWindows;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.history.Histories;
@@ -79,7 +80,7 @@ public record CheckpointImport(Path from, String name, String revision) {
       BaseImport base = base(options);
       LetterCase.warn(name, from);
       TransformerConfig model =
-          base.model()
+          windowed(base.withExportedWindow(), options)
               .edit()
               .contextLength(
                   VisionRules.of(base.model()).isPresent() && options.contextLength() == null
@@ -104,6 +105,15 @@ public record CheckpointImport(Path from, String name, String revision) {
     } catch (IllegalArgumentException e) {
       throw UserErrorException.usage(name + ": " + e.getMessage(), e);
     }
+  }
+
+  private static TransformerConfig windowed(TransformerConfig model, ImportOptions options) {
+    return TextWindows.suit(model) && model.head().window() == null
+        ? TextWindows.with(
+            model,
+            TextWindows.usual(
+                model.head(), false, ImportChoices.contextOf(options, model.contextLength())))
+        : model;
   }
 
   /** Writes the flat import of this checkpoint, and returns its digest. */

@@ -8,6 +8,7 @@ import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.VisionRules;
 import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.HeadEncoder;
+import io.tributary.training.engine.PooledWindows;
 import io.tributary.training.engine.TokenBatch;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -62,13 +63,25 @@ public final class TorchEngine implements HeadEncoder {
 
   @Override
   public double lossAndGradient(float[] parameters, TokenBatch batch, float[] gradient) {
+    if (batch.hasDocuments()) {
+      return new PooledWindows(this, config, parameters, batch).lossAndGradient(gradient);
+    }
+
     List<Double> weights = batch.classWeights().byClass();
     double loss = 0;
     for (int first = 0; first < batch.sequences(); first += requestSize(batch)) {
       List<Example> examples = examples(batch, first, batch::target);
       float[] part = first == 0 ? gradient : new float[gradient.length];
       Map<String, Object> request =
-          Map.of("examples", examples, "targets", batch.targetCount(), "classWeights", weights);
+          Map.of(
+              "examples",
+              examples,
+              "targets",
+              batch.targetCount(),
+              "classWeights",
+              weights,
+              "logitGradients",
+              batch.holdsLogitGradients());
       loss += loss(model.ask("gradient", request, parameters, part));
       for (int i = 0; first > 0 && i < gradient.length; i++) {
         gradient[i] += part[i];
@@ -95,6 +108,10 @@ public final class TorchEngine implements HeadEncoder {
 
   @Override
   public List<float[]> vectors(float[] parameters, TokenBatch batch, int width) {
+    if (batch.hasDocuments()) {
+      return new PooledWindows(this, config, parameters, batch).vectors(width);
+    }
+
     List<float[]> all = new ArrayList<>();
     for (int first = 0; first < batch.sequences(); first += requestSize(batch)) {
       List<Example> examples = examples(batch, first, batch::target);
@@ -171,6 +188,10 @@ public final class TorchEngine implements HeadEncoder {
   /** Slots without a token have zeros. */
   @Override
   public float[] logits(float[] parameters, TokenBatch batch) {
+    if (batch.hasDocuments()) {
+      return new PooledWindows(this, config, parameters, batch).logits();
+    }
+
     int answers = config.head().languageModel() ? config.vocabularySize() : config.head().classes();
     float[] all = new float[Math.multiplyExact(batch.slots(), answers)];
     for (int first = 0; first < batch.sequences(); first += requestSize(batch)) {
@@ -218,7 +239,7 @@ public final class TorchEngine implements HeadEncoder {
             .map(batch::source)
             .toArray(),
         (head.perToken() ? IntStream.of(rows) : IntStream.of(sequence)).map(target).toArray(),
-        IntStream.range(0, head.realTargets() ? head.classes() : 0)
+        IntStream.range(0, head.realTargets() || batch.holdsLogitGradients() ? head.classes() : 0)
             .mapToDouble(output -> batch.value(sequence, output))
             .toArray(),
         batch.image(sequence) == null ? null : littleEndian(batch.image(sequence).pixels().get()));

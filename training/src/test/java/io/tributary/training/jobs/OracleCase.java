@@ -1,5 +1,8 @@
 package io.tributary.training.jobs;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tributary.common.base.TextWindows;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.history.HistoryFile;
@@ -17,6 +20,7 @@ import io.tributary.common.store.Json;
 import io.tributary.training.backend.BackendKind;
 import io.tributary.training.engine.Precision;
 import io.tributary.training.engine.TokenBatch;
+import io.tributary.training.examples.TextInput;
 import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
 import io.tributary.training.finetune.FineTuningEngine;
@@ -27,6 +31,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -114,6 +119,13 @@ final class OracleCase {
       answers.put("head", config.head().kind().toString());
       answers.put("classes", Objects.requireNonNullElse(job.data().classes(), List.of()));
       answers.put("texts", texts);
+      if (TextWindows.arePooled(config)) {
+        String document = String.join(" ", Collections.nCopies(5, String.join(" ", TEXTS)));
+        TokenBatch one = TokenBatch.of(config, 1);
+        new TextInput.Encoder(words, config, false).single(document).fill(one, 0);
+        assertThat(one.hasDocuments()).isTrue();
+        answers.put("document", Map.of("text", document, "logits", engine.logits(weights, one)));
+      }
       answers.put("logits", logits(engine, weights, batch));
       answers.put("loss", engine.lossAndGradient(weights, batch, gradient));
       if (config.head().languageModel() || config.base().classifier()) {

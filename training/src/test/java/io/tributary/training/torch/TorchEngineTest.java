@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tributary.common.base.Pretrained;
 import io.tributary.common.base.PyTorchEncoders;
+import io.tributary.common.base.TextWindows;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.head.LastLayer;
 import io.tributary.common.model.HeadRules;
@@ -160,6 +161,9 @@ class TorchEngineTest {
     float[] weights = TinyCheckpoints.shaken(config.layout(), 5);
     TokenBatch batch = RandomBatch.of(config, 9, 40, 2, 33).batch();
     batch.setType(0, 7, 1);
+    if (TextWindows.arePooled(config)) {
+      batch.setText(2, new int[] {0}, i -> 8 + i % 201, 300, new int[] {2});
+    }
     try (TorchEngine torch = torch(config);
         FineTuningEngine dl4j = new FineTuningEngine(config)) {
       assertClose(torch.logits(weights, batch), dl4j.logits(weights, batch));

@@ -94,7 +94,11 @@ public record SiteVersion(List<String> capabilities) {
               Caller.TRAINER_SETTINGS,
               job -> job.model().external() != null && job.model().external().settings() != null),
           new Need(Caller.CHAT, job -> needsChat(job, Caller.CHAT)),
-          new Need(Caller.CHAT_2, job -> needsChat(job, Caller.CHAT_2)));
+          new Need(Caller.CHAT_2, job -> needsChat(job, Caller.CHAT_2)),
+          new Need(
+              Caller.WINDOWS,
+              "model.head.window",
+              job -> job.model().head() != null && job.model().head().window() != null));
 
   /** Why the site is left out of a job. */
   public Optional<String> objection(JobSpec job) {

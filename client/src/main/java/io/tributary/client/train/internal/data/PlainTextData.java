@@ -12,6 +12,7 @@ import io.tributary.client.data.internal.texts.StoredTexts;
 import io.tributary.client.data.internal.texts.TokenRow;
 import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.base.TextWindows;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.DataRules;
@@ -156,14 +157,21 @@ final class PlainTextData extends TextData {
     LabelledTexts labelled = texts.labelled(classes);
     // Texts of one class only are welcome: skewed labels are what federations have.
     return new LabelledExamples(
-        labelled, texts.marks(), model.contextLength(), job.data().heldOutShare(), job.seed());
+        labelled,
+        texts.marks(),
+        model.contextLength(),
+        TextWindows.arePooled(model),
+        job.data().heldOutShare(),
+        job.seed());
   }
 
   @Override
   int truncated() {
     TokenizedTexts texts = tokenized();
     int around = texts.marks().prefix().length + texts.marks().suffix().length;
-    return isRunningText() ? 0 : TextLengths.longerThan(texts, contextLength() - around);
+    return isRunningText() || TextWindows.arePooled(model)
+        ? 0
+        : TextLengths.longerThan(texts, contextLength() - around);
   }
 
   @Override

@@ -1,0 +1,45 @@
+package io.tributary.training.export;
+
+import io.tributary.common.base.TextWindows;
+import io.tributary.common.model.TransformerConfig;
+import org.jspecify.annotations.NullMarked;
+
+/** The lines of a model card that give our answers, where transformers alone would give others. */
+@NullMarked
+final class CardAnswers {
+  private CardAnswers() {}
+
+  /** Returns Python that follows the loading of {@code tokenizer} and {@code model}. */
+  static String code(TransformerConfig model) {
+    return model.head().window() == null
+        ? ""
+        : model.head().perToken()
+            ? tagger(TextWindows.length(model))
+            : logits(TextWindows.length(model));
+  }
+
+  private static String tagger(int window) {
+    return "tokenizer.model_max_length = %d  # for long texts, give the pipeline stride=%d and aggregation_strategy=\"first\"\n"
+        .formatted(window, window / 4);
+  }
+
+  private static String logits(int window) {
+    return """
+
+        import torch
+
+
+        @torch.no_grad()
+        def logits(text, window=%d):
+            # The model reads a long text in windows of equal length. A pipeline does not.
+            encoded = tokenizer(text, return_special_tokens_mask=True, verbose=False)
+            ids, special = encoded.input_ids, encoded.special_tokens_mask
+            start, length = special.index(0), special.count(0)
+            count = (length - 1) // (window - special.count(1)) + 1
+            cuts = [start + i * length // count for i in range(count + 1)]
+            windows = [ids[:start] + ids[a:b] + ids[start + length:] for a, b in zip(cuts, cuts[1:])]
+            return sum(model(input_ids=torch.tensor([each], device=model.device)).logits[0] for each in windows) / count
+        """
+        .formatted(window);
+  }
+}
