@@ -115,6 +115,8 @@ class Case:
             script.write_text(code.replace(f'path = "{export.name}"', f"path = {str(export)!r}"), encoding="utf-8")
             made = runpy.run_path(str(script))
             self.require_logits(made["model"], f"the card of {export.name}")
+            if self.head == "multi-label":
+                assert made["labels"](torch.tensor([0.19, 0.21, 0.6]).logit()) == self.ours["classes"][1:]
             if document := self.ours.get("document"):
                 self.require("logits of a document", (made["logits"](document["text"]) - torch.tensor(document["logits"])).abs().max())
 

@@ -3,6 +3,7 @@ package io.tributary.training;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.tags.MatchCounter;
+import io.tributary.common.tags.ThresholdCounts;
 import io.tributary.training.engine.LogitLoss;
 import io.tributary.training.engine.TokenBatch;
 import java.util.List;
@@ -11,6 +12,7 @@ import java.util.List;
 final class ValueTally {
   private final HeadRules head;
   private final MatchCounter labels;
+  private final ThresholdCounts.Counter thresholds;
   private final double[] moments =
       new double[4]; // of a number: Σ label, Σ label², Σ answer, Σ answer²
   private double loss;
@@ -18,6 +20,7 @@ final class ValueTally {
 
   ValueTally(HeadRules head) {
     this.head = head;
+    this.thresholds = new ThresholdCounts.Counter(head.classes());
     this.labels = new MatchCounter(head.classes());
   }
 
@@ -29,6 +32,7 @@ final class ValueTally {
     }
     if (head.kind() == HeadRules.Kind.MULTI_LABEL) {
       labels.addLabels(i -> batch.value(slot, i) > 0, i -> logits[i] > 0);
+      thresholds.add(i -> batch.value(slot, i) > 0, logits);
       return;
     }
     double label = batch.value(slot, 0);
@@ -52,6 +56,9 @@ final class ValueTally {
     }
     List<Long> counts = labels.counts();
     return new Evaluation(
-        loss, texts, counts.get(counts.size() - 1), new AnswerSums(counts, List.of()));
+        loss,
+        texts,
+        counts.get(counts.size() - 1),
+        new AnswerSums(counts, List.of(), List.of(), thresholds.counted().counts()));
   }
 }

@@ -218,10 +218,12 @@ final class EvaluateCommand extends Verb {
             ThreadsVariable.read().orElse(Runtime.getRuntime().availableProcessors()), 1)) {
       return new TestScores(
           records.score(engine, asked.weights().get(), progress.of("model")),
+          asked.threshold(),
           first == null
               ? null
               : new TestScores.Base(
-                  origin.base(), records.score(engine, first, progress.of("base"))),
+                  origin.base(),
+                  records.score(engine, first, progress.of("base")).at(origin.firstThreshold())),
           records.unit(),
           asked.classes(),
           progress);

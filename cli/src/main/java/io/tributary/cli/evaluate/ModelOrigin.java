@@ -8,6 +8,8 @@ import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.base.CachedStarts;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.history.Histories;
+import io.tributary.common.history.TrainingJob;
 import io.tributary.common.job.DataRules;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.ModelSpec;
@@ -20,6 +22,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -70,6 +73,17 @@ public final class ModelOrigin {
         : job.isPresent()
             ? Baseline.firstWeights(job.get(), initial)
             : Baseline.firstWeights(model.description(), initial);
+  }
+
+  /** The fitted threshold of the model that training started from. */
+  Optional<Double> firstThreshold() {
+    if (initial == null || Objective.of(config) != Objective.MULTI_LABEL) {
+      return Optional.empty();
+    }
+    List<TrainingJob> jobs = Histories.of(model.path(), model.description()).jobs();
+    return jobs.size() < 2
+        ? Optional.empty()
+        : Optional.ofNullable(jobs.get(jobs.size() - 2).threshold());
   }
 
   /** An export or an import has nothing that tells what it was before training. */

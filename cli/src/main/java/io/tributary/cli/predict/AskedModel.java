@@ -2,6 +2,9 @@ package io.tributary.cli.predict;
 
 import io.tributary.common.analysis.FittedModel;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.history.Histories;
+import io.tributary.common.history.HistoryFile;
+import io.tributary.common.history.ModelHistory;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.model.InitialWeights;
@@ -93,6 +96,17 @@ public record AskedModel(Path path, ModelDescription description, Supplier<float
         : IntStream.range(0, description.textConfig().head().classes())
             .mapToObj(Integer::toString)
             .toList();
+  }
+
+  /** The fitted threshold of a model of several labels. */
+  public Optional<Double> threshold() {
+    if (Objective.of(description.config()) != Objective.MULTI_LABEL) {
+      return Optional.empty();
+    }
+    return (!isHuggingFace(path)
+            ? Optional.of(Histories.of(path, description))
+            : Histories.ofBase(description.config().base()).map(HistoryFile::history))
+        .flatMap(ModelHistory::threshold);
   }
 
   /** The trees or the regression, if it is an analysis. Refuses one that cannot predict. */

@@ -18,6 +18,7 @@ import io.tributary.client.data.TableReading;
 import io.tributary.client.data.TextRows;
 import io.tributary.client.data.cells.LabelCells;
 import io.tributary.client.data.cells.Numeral;
+import io.tributary.client.scoring.TestScores;
 import io.tributary.client.train.internal.data.VocabularyFit;
 import io.tributary.common.analysis.FittedModel;
 import io.tributary.common.config.OneLine;
@@ -32,6 +33,7 @@ import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.VisionRules;
 import io.tributary.common.page.CsvCells;
 import io.tributary.common.tags.TagSet;
+import io.tributary.common.tags.ThresholdCounts;
 import io.tributary.training.TextTagger;
 import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.TableEngine;
@@ -46,7 +48,6 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -101,7 +102,7 @@ final class PredictCommand extends Verb {
       names = "--threshold",
       description =
           "Predict the second of two classes, or each label of a multi-label model, if its probability is above this."
-              + " Default: 0.5.")
+              + " Default: the fitted threshold of a multi-label model, or else 0.5.")
   private Double threshold;
 
   @Option(
@@ -165,6 +166,11 @@ final class PredictCommand extends Verb {
         "--threshold is "
             + threshold
             + " but must be between 0 and 1, for a model of two classes or of several labels");
+    if (multiLabel && threshold == null) {
+      Optional<Double> own = asked.threshold();
+      threshold = own.orElse(ThresholdCounts.UNFITTED);
+      err().println(TestScores.thresholdRemark(own) + " --threshold sets another.");
+    }
     if (asked.jobInLedger().map(job -> job.model().personal()).isPresent()) {
       err()
           .printf(
@@ -470,7 +476,7 @@ final class PredictCommand extends Verb {
     if (multiLabel) {
       return LabelCells.join(
           IntStream.range(0, probabilities.length)
-              .filter(c -> probabilities[c] > Objects.requireNonNullElse(threshold, 0.5))
+              .filter(c -> probabilities[c] > threshold)
               .mapToObj(classes::get)
               .toList());
     }

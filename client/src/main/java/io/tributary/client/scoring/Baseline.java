@@ -5,6 +5,7 @@ import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.base.FirstWeights;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Objective;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
@@ -18,6 +19,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -151,16 +153,24 @@ public final class Baseline {
     try {
       return new Result(
           best.isEmpty() ? 0 : best.get(0).examples(),
-          best.stream()
-              .map(
-                  each ->
-                      scoredOn.stream()
-                          .map(set -> set.score(engine, each.weights(), progress))
-                          .toList())
-              .toList());
+          best.stream().map(each -> scored(engine, each.weights(), scoredOn, progress)).toList());
     } catch (TrainingDivergedException e) {
       return new Result(0, List.of());
     }
+  }
+
+  /** A baseline fits the threshold of several labels on its own validation records. */
+  private List<ScoredRecords> scored(
+      TrainingEngine engine, float[] weights, List<ScoringSet> sets, ScoringProgress progress) {
+    Optional<Double> threshold =
+        job.objective() != Objective.MULTI_LABEL
+            ? Optional.empty()
+            : ScoredRecords.join(
+                    sites.stream()
+                        .map(site -> site.validation().score(engine, weights, progress))
+                        .toList())
+                .bestThreshold(job.data().classes().size());
+    return sets.stream().map(set -> set.score(engine, weights, progress).at(threshold)).toList();
   }
 
   /**

@@ -10,6 +10,7 @@ import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.TrainingChoices;
 import io.tributary.common.base.CachedStarts;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.history.Histories;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.usage.Require;
 import io.tributary.training.scoring.ScoredRecords;
@@ -60,7 +61,10 @@ public final class SiteComparison {
           SiteSplit split =
               SiteSplit.of(ReceiptAudit.of(site).site(), job, data, () -> secret(site));
           ScoredRecords scored =
-              split.validation().score(engine, federated, progress.of("federated"));
+              split
+                  .validation()
+                  .score(engine, federated, progress.of("federated"))
+                  .at(Histories.of(finished.model()).threshold());
           Baseline.Result alone =
               Baseline.alone(job, split, finished.rounds())
                   .run(engine, first, List.of(split.validation()), progress.of("alone"));

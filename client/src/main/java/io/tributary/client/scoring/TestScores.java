@@ -6,6 +6,7 @@ import io.tributary.common.job.Scores;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.scores.ClassCounts;
 import io.tributary.common.tags.TagSet;
+import io.tributary.common.tags.ThresholdCounts;
 import io.tributary.training.scoring.Bootstrap;
 import io.tributary.training.scoring.Difference;
 import io.tributary.training.scoring.Estimate;
@@ -39,6 +40,7 @@ public final class TestScores {
   private final ScoredRecords model;
   private final @Nullable Base base;
   private final String unit;
+  private final Optional<Double> threshold;
   private final List<String> types;
   private final Map<Metric, Estimate> scores;
   private final Map<Metric, Estimate> baseScores;
@@ -51,12 +53,25 @@ public final class TestScores {
       String unit,
       List<String> classes,
       ScoringProgress progress) {
+    this(model, Optional.empty(), base, unit, classes, progress);
+  }
+
+  /** The same for a model that may have a fitted threshold. */
+  public TestScores(
+      ScoredRecords answers,
+      Optional<Double> threshold,
+      @Nullable Base base,
+      String unit,
+      List<String> classes,
+      ScoringProgress progress) {
+    this.model = answers.at(threshold);
+    this.threshold = threshold;
     if (!model.isFinite() || (base != null && !base.scored.isFinite())) {
       throw UserErrorException.failed(
           "the %s's loss on this data is not finite, so there are no scores: look for extreme values in the data, or train with a lower learning rate"
               .formatted(model.isFinite() ? "base" : "model"));
     }
-    this.model = model;
+
     this.base = base;
     this.unit = unit;
     this.types =
@@ -92,6 +107,9 @@ public final class TestScores {
     }
     if (classifies() && types.size() == 2) {
       json.put("positiveClass", types.get(1));
+    }
+    if (model.objective() == Objective.MULTI_LABEL) {
+      json.put("threshold", threshold.orElse(ThresholdCounts.UNFITTED));
     }
     json.putAll(fields(model, scores));
     if (classifies()) {
@@ -250,6 +268,15 @@ public final class TestScores {
     return new Sheet(sections).terminal();
   }
 
+  public static String thresholdRemark(Optional<Double> fitted) {
+    return fitted
+        .map(
+            "A label is answered above a probability of %s, which was fitted on the sites' validation data."
+                ::formatted)
+        .orElse(
+            "A label is answered above a probability of 0.5, which often misses rare ones. This model has no fitted threshold: docs/how-to/text-tasks.md says why.");
+  }
+
   private List<String> remarks() {
     List<String> lines = new ArrayList<>();
     if (base != null) {
@@ -282,6 +309,21 @@ public final class TestScores {
               "F1, precision and recall count whole entities. Loss and accuracy count words.");
       case MULTI_LABEL -> {
         lines.add("F1 counts labels. Accuracy counts the examples with all labels right.");
+        lines.add(thresholdRemark(threshold));
+        if (threshold.isEmpty()) {
+          model
+              .bestThreshold(types.size())
+              .filter(best -> best != ThresholdCounts.UNFITTED)
+              .ifPresent(
+                  best ->
+                      lines.add(
+                          "`predict --threshold %s` would have an F1 of %s here. That is optimistic, since this data chose it."
+                              .formatted(
+                                  best,
+                                  Scores.shown(
+                                      model.at(Optional.of(best)).score(Metric.F1).value(),
+                                      null))));
+        }
         if (scores.containsKey(Metric.AUC)) {
           lines.add(
               "AUC is the mean over %d of the %d labels. A label has none if all examples have it, or none."

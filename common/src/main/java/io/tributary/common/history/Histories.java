@@ -57,6 +57,7 @@ public final class Histories {
                     job ->
                         job.equals(last)
                             ? Kinds.with(job.at(model.round(), null, null), "classes", null)
+                                .withThreshold(null)
                             : job))
         .orElseGet(() -> file.weights() == null ? history : history.changedOutside());
   }
@@ -83,6 +84,7 @@ public final class Histories {
                 TrainingJob.Noise.UNKNOWN,
                 null,
                 false,
+                null,
                 null,
                 null,
                 null));

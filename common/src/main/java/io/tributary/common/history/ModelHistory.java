@@ -96,7 +96,8 @@ public record ModelHistory(Origin origin, List<TrainingJob> jobs) {
   /** Returns the history after another program has changed the weights. */
   public ModelHistory changedOutside() {
     return new ModelHistory(
-        origin.atBest(jobs.isEmpty() ? Origin.Kind.OUTSIDE : Origin.Kind.CHANGED), jobs);
+            origin.atBest(jobs.isEmpty() ? Origin.Kind.OUTSIDE : Origin.Kind.CHANGED), jobs)
+        .withEachJob(job -> job.withThreshold(null));
   }
 
   /** Whether nothing suggests that a job has trained these weights. */
@@ -126,6 +127,11 @@ public record ModelHistory(Origin origin, List<TrainingJob> jobs) {
     return jobs.stream().reduce((earlier, later) -> later);
   }
 
+  /** Returns the threshold of several labels that was fitted for these weights. */
+  public Optional<Double> threshold() {
+    return lastJob().map(TrainingJob::threshold);
+  }
+
   public ModelPrivacy privacy() {
     return ModelPrivacy.of(origin, jobs);
   }
@@ -134,6 +140,10 @@ public record ModelHistory(Origin origin, List<TrainingJob> jobs) {
   public List<String> lines() {
     List<String> lines = new ArrayList<>(List.of("base: " + origin.text()));
     jobs.forEach(job -> lines.add("trained by " + job.text()));
+    threshold()
+        .ifPresent(
+            fitted ->
+                lines.add("threshold of its labels: " + fitted + ", fitted on validation data"));
     lines.add(privacy().line());
     return lines.stream().map(line -> OneLine.of(line, Integer.MAX_VALUE)).toList();
   }

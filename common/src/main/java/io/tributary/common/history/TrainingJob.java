@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param run tells jobs of the same name apart
  * @param rounds that are in the model
  * @param withdrawals of sites whose data is in the model
+ * @param threshold the probability above which a model of several labels answers one, as fitted on
+ *     validation data
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record TrainingJob(
@@ -31,7 +33,8 @@ public record TrainingJob(
     boolean secureAggregation,
     @Nullable Evaluation evaluation,
     @Nullable ClassCoverage classes,
-    @Nullable List<Withdrawal> withdrawals) {
+    @Nullable List<Withdrawal> withdrawals,
+    @Nullable Double threshold) {
 
   /** The noise that Tributary added. It cannot check what a user's own trainer adds. */
   public enum Noise {
@@ -76,6 +79,9 @@ public record TrainingJob(
     Checks.required("name", name);
     Checks.atLeast("rounds", rounds, 0);
     Checks.required("noise", noise);
+    if (threshold != null) {
+      Checks.range("threshold", threshold, 1e-6, 1 - 1e-6);
+    }
     if ((noise == Noise.DP_SGD) != (dpSgd != null)) {
       throw new IllegalArgumentException("dpSgd must be stated exactly if noise is dp-sgd");
     }
@@ -95,6 +101,7 @@ public record TrainingJob(
         job.masksUpdates() && !simulated,
         null,
         null,
+        null,
         null);
   }
 
@@ -111,7 +118,8 @@ public record TrainingJob(
         secureAggregation,
         scored,
         classes,
-        withdrawals);
+        withdrawals,
+        threshold);
   }
 
   /** Notes a restore, which matters only to a private job. */
@@ -124,6 +132,10 @@ public record TrainingJob(
   /** Returns how far a restore found it, if one did. */
   public Optional<DpSgd.Interruption> interruption() {
     return Optional.ofNullable(dpSgd).map(DpSgd::interruption);
+  }
+
+  public TrainingJob withThreshold(@Nullable Double fitted) {
+    return Kinds.with(this, "threshold", fitted);
   }
 
   TrainingJob withoutSiteNames() {

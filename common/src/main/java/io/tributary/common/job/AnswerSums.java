@@ -4,9 +4,11 @@ import static io.tributary.common.scores.ClassCounts.firstRanked;
 import static io.tributary.common.scores.ClassCounts.histogram;
 
 import io.tributary.common.config.Checks;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.scores.ClassCounts;
 import io.tributary.common.scores.ClassScores;
 import io.tributary.common.scores.RankHistogram;
+import io.tributary.common.tags.ThresholdCounts;
 import java.math.BigDecimal;
 import java.util.Arrays;
 import java.util.List;
@@ -26,8 +28,11 @@ import java.util.stream.IntStream;
  *     labels; on texts also of the answers and the squared answers
  * @param ranks of a classifier: its examples by their log-odds, as docs/design/protocol.md has
  *     them; empty from an older site
+ * @param byThreshold of several labels: the counts at other thresholds than a half, as that
+ *     document has them; empty from an older site
  */
-public record AnswerSums(List<Long> counts, List<BigDecimal> sums, List<Long> ranks) {
+public record AnswerSums(
+    List<Long> counts, List<BigDecimal> sums, List<Long> ranks, List<Long> byThreshold) {
   /** Of a model that is evaluated by its loss alone. */
   public static final AnswerSums NONE = new AnswerSums(List.of(), List.of());
 
@@ -42,6 +47,12 @@ public record AnswerSums(List<Long> counts, List<BigDecimal> sums, List<Long> ra
     counts = List.copyOf(counts);
     sums = List.copyOf(sums);
     ranks = ranks == null ? List.of() : List.copyOf(ranks);
+    byThreshold = byThreshold == null ? List.of() : List.copyOf(byThreshold);
+  }
+
+  /** Without other thresholds. */
+  public AnswerSums(List<Long> counts, List<BigDecimal> sums, List<Long> ranks) {
+    this(counts, sums, ranks, List.of());
   }
 
   /** Without log-odds. */
@@ -51,7 +62,7 @@ public record AnswerSums(List<Long> counts, List<BigDecimal> sums, List<Long> ra
 
   /** The same with these log-odds. */
   public AnswerSums withRanks(List<Long> others) {
-    return new AnswerSums(counts, sums, others);
+    return new AnswerSums(counts, sums, others, byThreshold);
   }
 
   /**
@@ -114,6 +125,12 @@ public record AnswerSums(List<Long> counts, List<BigDecimal> sums, List<Long> ra
   }
 
   private boolean isPossible(JobSpec job, long examples) {
+    if (!byThreshold.isEmpty()
+        && (job.objective() != Objective.MULTI_LABEL
+            || !new ThresholdCounts(byThreshold)
+                .arePossible(job.data().classes().size(), examples))) {
+      return false;
+    }
     if (job.countsRightTokens()) {
       return sums.isEmpty()
           && ranks.isEmpty()
@@ -171,7 +188,8 @@ public record AnswerSums(List<Long> counts, List<BigDecimal> sums, List<Long> ra
             .mapToObj(i -> counts.get(i) + other.counts.get(i))
             .toList(),
         IntStream.range(0, sums.size()).mapToObj(i -> sums.get(i).add(other.sums.get(i))).toList(),
-        new RankHistogram(ranks).plus(new RankHistogram(other.ranks)).counts());
+        new RankHistogram(ranks).plus(new RankHistogram(other.ranks)).counts(),
+        new ThresholdCounts(byThreshold).plus(new ThresholdCounts(other.byThreshold)).counts());
   }
 
   /** What follows for so many examples of a job; null of {@link #NONE}. */
@@ -182,6 +200,24 @@ public record AnswerSums(List<Long> counts, List<BigDecimal> sums, List<Long> ra
     return sums.size() == SUMS_OF_TEXTS
         ? ofNumbers(job.model().head().spread(), examples)
         : scores(job.data(), examples);
+  }
+
+  /** The same at a fitted threshold, or with null at a half. */
+  public Scores scores(JobSpec job, long examples, Double threshold) {
+    if (threshold == null || byThreshold.isEmpty()) {
+      return scores(job, examples);
+    }
+    boolean byLabel = job.data().classes().size() <= ThresholdCounts.MAX_LABELS;
+    Scores scores =
+        new Matches(
+                job.objective(),
+                byLabel ? job.data().classes() : List.of("all"),
+                new ThresholdCounts(byThreshold).at(threshold))
+            .scores(examples);
+    return Kinds.with(
+        byLabel ? scores : Kinds.with(Kinds.with(scores, "by-class", null), "macro-f1", null),
+        "threshold",
+        threshold);
   }
 
   /** The same for a model of entities or of several labels, with these classes. */

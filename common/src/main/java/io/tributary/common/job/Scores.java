@@ -32,6 +32,8 @@ import java.util.stream.Collectors;
  * @param aucInterval DeLong's
  * @param majorityP of McNemar's exact two-sided test against always answering the majority
  * @param calibration absent in the scores of a single site
+ * @param threshold of several labels: the fitted probability above which a label is answered;
+ *     absent for a half that was not fitted
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record Scores(
@@ -55,7 +57,8 @@ public record Scores(
     Interval accuracyInterval,
     Interval aucInterval,
     Double majorityP,
-    Calibration calibration) {
+    Calibration calibration,
+    Double threshold) {
   private static final double SIGNIFICANCE = 0.05;
   private static final int SHOWN_CLASSES = 10;
 
@@ -74,6 +77,54 @@ public record Scores(
     public OfClass(String name, long support, double f1, double precision, double recall) {
       this(name, support, f1, precision, recall, null);
     }
+  }
+
+  /** Without a fitted threshold. */
+  public Scores(
+      long examples,
+      Double accuracy,
+      Double balancedAccuracy,
+      Double macroF1,
+      Double auc,
+      String majority,
+      Double majorityAccuracy,
+      String onlyAnswer,
+      Double rmse,
+      Double r2,
+      Double meanRmse,
+      Double pearson,
+      Double f1,
+      Double precision,
+      Double recall,
+      Long entities,
+      List<OfClass> byClass,
+      Interval accuracyInterval,
+      Interval aucInterval,
+      Double majorityP,
+      Calibration calibration) {
+    this(
+        examples,
+        accuracy,
+        balancedAccuracy,
+        macroF1,
+        auc,
+        majority,
+        majorityAccuracy,
+        onlyAnswer,
+        rmse,
+        r2,
+        meanRmse,
+        pearson,
+        f1,
+        precision,
+        recall,
+        entities,
+        byClass,
+        accuracyInterval,
+        aucInterval,
+        majorityP,
+        calibration,
+        null);
   }
 
   /** The scores of one class, or of one number, for each example. */
@@ -224,7 +275,11 @@ public record Scores(
       return "F1 %s on %s; precision %s, recall %s, macro-F1 %s"
               .formatted(
                   shown(f1),
-                  entities != null ? entities + " entities" : examples + " examples",
+                  entities != null
+                      ? entities + " entities"
+                      : examples
+                          + " examples"
+                          + (threshold == null ? "" : " at the fitted threshold " + threshold),
                   shown(precision),
                   shown(recall),
                   shown(macroF1))

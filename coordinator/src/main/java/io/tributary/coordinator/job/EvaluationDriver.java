@@ -123,8 +123,7 @@ final class EvaluationDriver extends Phase {
           new HeldOutLoss(
               report.getLossTotal(),
               report.getExampleCount(),
-              AnswerSums.of(report.getAnswerCountsList(), report.getAnswerSumsList())
-                  .withRanks(report.getAnswerRanksList()),
+              answers(report),
               Statistics.read(report.getStatisticsJson().toByteArray(), context.spec()),
               report.hasPrivacy() && context.spec().protectsRecords()
                   ? privacy(report.getPrivacy())
@@ -136,6 +135,15 @@ final class EvaluationDriver extends Phase {
       event = new EvaluationEvent.ReportRefused(context.now(), site, e.getMessage());
     }
     handle(event);
+  }
+
+  private static AnswerSums answers(EvaluationReport report) {
+    AnswerSums checked = AnswerSums.of(report.getAnswerCountsList(), report.getAnswerSumsList());
+    return new AnswerSums(
+        checked.counts(),
+        checked.sums(),
+        report.getAnswerRanksList(),
+        report.getThresholdCountsList());
   }
 
   private static HeldOutLoss.Privacy privacy(PrivateReport report) {

@@ -12,6 +12,7 @@ import io.tributary.common.job.Statistics;
 import io.tributary.common.model.KebabCase;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.Json;
+import io.tributary.common.tags.ThresholdCounts;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.ledger.UploadRow;
 import io.tributary.coordinator.round.EvaluationState;
@@ -264,6 +265,13 @@ final class RoundHistory {
   RoundRecord.HeldOut heldOut(EvaluationState.Finished evaluation) {
     List<HeldOutLoss> reports = new ArrayList<>();
     AnswerSums answers = AnswerSums.NONE;
+    for (SiteTask task : evaluation.tasks().values()) {
+      if (task.state() instanceof SiteState.Reported reported
+          && !reported.loss().answers().equals(AnswerSums.NONE)) {
+        answers = answers.plus(reported.loss().answers());
+      }
+    }
+    Double threshold = new ThresholdCounts(answers.byThreshold()).best().orElse(null);
     long answered = 0;
     List<RoundRecord.SiteLoss> sites = new ArrayList<>();
     for (Map.Entry<SiteName, SiteTask> entry : evaluation.tasks().entrySet()) {
@@ -275,9 +283,8 @@ final class RoundHistory {
         reports.add(reported.loss());
         loss = reported.loss().loss();
         exampleCount = reported.loss().exampleCount();
-        scores = reported.loss().answers().scores(context.spec(), exampleCount);
+        scores = reported.loss().answers().scores(context.spec(), exampleCount, threshold);
         if (scores != null) {
-          answers = answers.plus(reported.loss().answers());
           answered += exampleCount;
           scores = Kinds.with(scores, "calibration", null); // its groups would be a few patients
         }
@@ -308,7 +315,7 @@ final class RoundHistory {
         loss.exampleCount(),
         reason,
         sites,
-        stated ? classes.scores(answers, answered) : null,
+        stated ? classes.scores(answers, answered, threshold) : null,
         reports.stream()
             .map(HeldOutLoss::statistics)
             .filter(Objects::nonNull)

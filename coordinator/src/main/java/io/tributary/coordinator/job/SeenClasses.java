@@ -126,8 +126,8 @@ final class SeenClasses {
    * Scores that sum. Only the sum is scored by class, since one site's classes may be a few
    * patients.
    */
-  @Nullable Scores scores(AnswerSums answers, long examples) {
-    Scores scores = answers.scores(job, examples);
+  @Nullable Scores scores(AnswerSums answers, long examples, @Nullable Double threshold) {
+    Scores scores = answers.scores(job, examples, threshold);
     int count = classes.names().size();
     if (scores == null || scores.majority() == null || count > MAX_SCORED) {
       return scores;

@@ -313,7 +313,12 @@ public final class ScenarioRun {
     try (TrainingEngine engine = new TrainingEngine(scenario.threads, 1)) {
       float[] weights = model.weights(model.description());
       RoundRecord.HeldOut tested =
-          test.evaluate(job, engine, weights, listener.scoring().of("--test"));
+          test.evaluate(
+              job,
+              engine,
+              weights,
+              Histories.of(model).threshold(),
+              listener.scoring().of("--test"));
       return new RunOutcome.OnTest(tested.loss(), tested.scores());
     }
   }

@@ -8,6 +8,7 @@ import io.tributary.client.scoring.ModelComparison;
 import io.tributary.client.scoring.SiteSplit;
 import io.tributary.client.train.internal.data.ScoringSet;
 import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.history.Histories;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
@@ -20,6 +21,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -224,7 +226,7 @@ public final class BaselineRuns {
         WorkerPool.resultOf(
             workers.compute(
                 0, engine -> set.score(engine, weights, progress.of("federated on --test"))));
-    return scored.isFinite() ? new Test(set, scored) : null;
+    return scored.isFinite() ? new Test(set, scored.at(Histories.of(model).threshold())) : null;
   }
 
   /** A site with personal tensors, or with a model of its own, answers its records with that. */
@@ -249,6 +251,7 @@ public final class BaselineRuns {
                       site.validation()
                           .score(engine, weights, progress.of("federated at " + name)))));
     }
-    return scored;
+    Optional<Double> threshold = Histories.of(model).threshold();
+    return scored.stream().map(each -> each.at(threshold)).toList();
   }
 }

@@ -51,9 +51,14 @@ public record TestSet(ScoringSet records, Path path) {
 
   /** Evaluates a finished model. */
   public RoundRecord.HeldOut evaluate(
-      JobSpec job, TrainingEngine engine, float[] weights, ScoringProgress progress) {
+      JobSpec job,
+      TrainingEngine engine,
+      float[] weights,
+      Optional<Double> threshold,
+      ScoringProgress progress) {
     return summed(
         job,
+        threshold,
         List.of(records.evaluate(engine, weights, progress)),
         () -> records.score(engine, weights, progress));
   }
@@ -73,6 +78,7 @@ public record TestSet(ScoringSet records, Path path) {
     }
     return summed(
         job,
+        Optional.empty(),
         parts.stream().map(WorkerPool::resultOf).toList(),
         () ->
             WorkerPool.resultOf(
@@ -89,7 +95,10 @@ public record TestSet(ScoringSet records, Path path) {
   }
 
   private RoundRecord.HeldOut summed(
-      JobSpec job, List<Evaluation> parts, Supplier<ScoredRecords> byRecord) {
+      JobSpec job,
+      Optional<Double> threshold,
+      List<Evaluation> parts,
+      Supplier<ScoredRecords> byRecord) {
     double loss = parts.stream().mapToDouble(Evaluation::totalLoss).reduce(0, Double::sum);
     long targets = parts.stream().mapToLong(Evaluation::targetCount).sum();
     if (!Double.isFinite(loss / targets)) {
@@ -101,12 +110,12 @@ public record TestSet(ScoringSet records, Path path) {
         head != null && head.languageModel()
             ? new AnswerSums(List.of(parts.get(0).rightCount()), List.of())
             : parts.stream().map(Evaluation::answers).reduce(AnswerSums.NONE, AnswerSums::plus);
-    Scores scores = answers.scores(job, targets);
+    Scores scores = answers.scores(job, targets, threshold.orElse(null));
     if (scores != null
         && head != null
         && (job.objective() == Objective.CLASSIFICATION
             || job.objective() == Objective.MULTI_LABEL)) {
-      scores = asEvaluated(scores, byRecord.get(), job.data().classes());
+      scores = asEvaluated(scores, byRecord.get().at(threshold), job.data().classes());
     }
     return new RoundRecord.HeldOut(
         loss / targets, loss, targets, "on the test data", List.of(), scores, null);

@@ -1,7 +1,10 @@
 package io.tributary.training.export;
 
 import io.tributary.common.base.TextWindows;
+import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.tags.ThresholdCounts;
+import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /** The lines of a model card that give our answers, where transformers alone would give others. */
@@ -10,12 +13,26 @@ final class CardAnswers {
   private CardAnswers() {}
 
   /** Returns Python that follows the loading of {@code tokenizer} and {@code model}. */
-  static String code(TransformerConfig model) {
-    return model.head().window() == null
-        ? ""
-        : model.head().perToken()
-            ? tagger(TextWindows.length(model))
-            : logits(TextWindows.length(model));
+  static String code(TransformerConfig model, Optional<Double> threshold) {
+    String windows =
+        model.head().window() == null
+            ? ""
+            : model.head().perToken()
+                ? tagger(TextWindows.length(model))
+                : logits(TextWindows.length(model));
+    return windows + (model.head().kind() == HeadRules.Kind.MULTI_LABEL ? labels(threshold) : "");
+  }
+
+  private static String labels(Optional<Double> threshold) {
+    return """
+
+
+        def labels(logits, threshold=%s):  # %s
+            return [model.config.id2label[i] for i, each in enumerate(logits.flatten().sigmoid()) if each > threshold]
+        """
+        .formatted(
+            threshold.orElse(ThresholdCounts.UNFITTED),
+            threshold.isPresent() ? "fitted on the sites' validation data" : "not fitted");
   }
 
   private static String tagger(int window) {

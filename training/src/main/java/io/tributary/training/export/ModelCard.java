@@ -73,7 +73,7 @@ record ModelCard(
                 escaped(name),
                 adapter ? "LoRA adapter" : "model",
                 limitations(),
-                code(architecture) + CardAnswers.code(model),
+                code(architecture) + CardAnswers.code(model, history.threshold()),
                 missingWeightsNote()
                     + baseNote()
                     + (adapter && model.tuning().kind() == TuningRules.Kind.HEAD_ONLY

@@ -1,6 +1,9 @@
 package io.tributary.training.scoring;
 
 import io.tributary.common.scores.ClassCounts;
+import io.tributary.common.tags.MatchCounter;
+import io.tributary.common.tags.ThresholdCounts;
+import java.util.BitSet;
 import java.util.List;
 import java.util.stream.IntStream;
 
@@ -50,7 +53,7 @@ public sealed interface ScoredExample {
   /**
    * The entities or the labels of one text, for each type that is expected or predicted in it.
    *
-   * @param logits of each label; empty for entities, or if there are too many labels for an AUC
+   * @param logits of each label; empty for entities
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record Found(double loss, long targets, long right, List<Count> counts, float[] logits)
@@ -76,8 +79,21 @@ public sealed interface ScoredExample {
 
     /** The same with the model's logit for each label. */
     public Found withLogits(float[] all) {
-      boolean ranked = ClassCounts.firstRanked(all.length) < all.length;
-      return ranked ? new Found(loss, targets, right, counts, all.clone()) : this;
+      return new Found(loss, targets, right, counts, all.clone());
+    }
+
+    /** The labels that the model answers with this threshold. */
+    Found at(double threshold) {
+      double bound = ThresholdCounts.logit(threshold);
+      MatchCounter matches = new MatchCounter(logits.length);
+      matches.addLabels(expected()::get, label -> logits[label] > bound);
+      return of(loss, targets, matches.counts()).withLogits(logits);
+    }
+
+    BitSet expected() {
+      BitSet all = new BitSet();
+      counts.forEach(count -> all.set(count.type(), count.expected() > 0));
+      return all;
     }
 
     boolean expects(int type) {

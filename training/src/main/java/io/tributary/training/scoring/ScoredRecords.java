@@ -2,10 +2,12 @@ package io.tributary.training.scoring;
 
 import io.tributary.common.job.Objective;
 import io.tributary.common.scores.Interval;
+import io.tributary.common.tags.ThresholdCounts;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
@@ -36,6 +38,33 @@ public record ScoredRecords(Objective objective, List<List<ScoredExample>> recor
                     all.subList(
                         (int) (i * all.size() / count), (int) ((i + 1) * all.size() / count)))
             .toList());
+  }
+
+  /** The answers of a model of several labels at its threshold, if it has a fitted one. */
+  public ScoredRecords at(Optional<Double> threshold) {
+    return objective != Objective.MULTI_LABEL || threshold.isEmpty()
+        ? this
+        : new ScoredRecords(
+            objective,
+            records.stream()
+                .map(
+                    record ->
+                        record.stream()
+                            .<ScoredExample>map(
+                                each -> ((ScoredExample.Found) each).at(threshold.get()))
+                            .toList())
+                .toList());
+  }
+
+  /**
+   * Fits the threshold of so many labels on these records, as a job does on its validation data.
+   */
+  public Optional<Double> bestThreshold(int labels) {
+    ThresholdCounts.Counter counter = new ThresholdCounts.Counter(labels);
+    examples()
+        .map(ScoredExample.Found.class::cast)
+        .forEach(each -> counter.add(each.expected()::get, each.logits()));
+    return counter.counted().best();
   }
 
   /** Whether every loss is a number. Without that there are no scores. */

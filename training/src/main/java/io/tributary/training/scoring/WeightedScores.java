@@ -50,7 +50,8 @@ final class WeightedScores {
       for (ScoredExample example : records.get(record)) {
         if (example instanceof ScoredExample.Choice choice) {
           ranking.add(new Ranked(choice.probabilities()[type], choice.label() == type, record));
-        } else if (example instanceof ScoredExample.Found found && found.logits().length > 0) {
+        } else if (example instanceof ScoredExample.Found found
+            && ClassCounts.firstRanked(found.logits().length) < found.logits().length) {
           ranking.add(new Ranked(found.logits()[type], found.expects(type), record));
         }
       }

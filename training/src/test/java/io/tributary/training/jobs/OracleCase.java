@@ -94,6 +94,7 @@ final class OracleCase {
     Files.write(out.resolve(ModelDirectory.DESCRIPTION_FILE), ConfigReader.toCanonicalJson(model));
     TrainingJob trained =
         TrainingJob.of(Kinds.with(job, "name", model.run()), null, false)
+            .withThreshold(0.2)
             .at(
                 1,
                 new TrainingJob.Sites(1, 1, new TreeMap<>(Map.of("north", 1))),

@@ -35,7 +35,8 @@ public record SiteReport(
             answers.counts(),
             answers.sums(),
             answers.ranks());
-    EvaluationReport.Builder report = plain.getEvaluationReport().toBuilder();
+    EvaluationReport.Builder report =
+        plain.getEvaluationReport().toBuilder().addAllThresholdCounts(answers.byThreshold());
     Optional.ofNullable(privacy).ifPresent(report::setPrivacy);
     trainingClasses.ifPresent(
         bits -> report.setTrainingClasses(ByteString.copyFrom(bits.toByteArray())));

@@ -185,6 +185,11 @@ public final class JobHistories {
             own.map(kept -> records.subList(0, records.indexOf(kept) + 1)).orElse(records),
             rounds);
     return withReports(withClasses(job, own), records, own, sites.keySet())
+        .withThreshold(
+            own.map(RoundRecord::heldOut)
+                .map(RoundRecord.HeldOut::scores)
+                .map(Scores::threshold)
+                .orElse(null))
         .at(
             rounds,
             new TrainingJob.Sites(
