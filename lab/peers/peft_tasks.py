@@ -122,6 +122,9 @@ class Texts(Classification):
     def labels(self, record: str) -> list[str]:
         return next(csv.reader([record]))[1:]
 
+    def text(self, record: str) -> str:
+        return next(csv.reader([record]))[0]
+
     def example(self, record: str) -> Example:
         text, label = next(csv.reader([record]))
         return {"inputs": self.tokenizer.encode(text, truncation=True), "targets": [self.classes.index(label)]}

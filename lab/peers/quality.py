@@ -1,4 +1,4 @@
-"""Measures drafted jobs on a suite, beside a pooled logistic head, pooled PEFT and each site alone.
+"""Measures drafted jobs on a suite, beside pooled TF-IDF, a pooled logistic head, pooled PEFT and each site alone.
 
 Each result is kept in --work, so the same command resumes. See docs/reference/fine-tuning-quality.md.
 """
@@ -19,14 +19,17 @@ from pathlib import Path
 from typing import Any
 
 import quality_pooled
+import quality_tfidf
 from peft_model import Head, torch, transformers
-from peft_tasks import Classification
+from peft_tasks import Classification, Scores, Texts
+from quality_answers import Documents
 from quality_suite import SUITE, Study
 
 Json = dict[str, Any]
 
 COLUMNS = {
     "federated": "federated",
+    "tfidf": "pooled TF-IDF",
     "logistic": "pooled logistic head",
     "peft": "pooled PEFT",
     "alone": "each site alone",
@@ -78,7 +81,7 @@ class Row:
             (folder / directory).mkdir()
             for site in names:
                 self.task.write(folder / directory / (site + self.task.suffix), self.study.sites[site])
-        self.tributary(folder, f"job new --from all --model {self.task.base} --out job.yaml")
+        self.tributary(folder, "job new --from all --out job.yaml" + (f" --model {self.task.base}" if self.task.base else ""))
         if keys:
             draft = importlib.import_module("yaml").safe_load((folder / "job.yaml").read_text("utf-8"))
             (folder / "job.yaml").write_text(json.dumps(overlaid(draft, keys)))
@@ -87,9 +90,16 @@ class Row:
 
     def trained(self, sites: Sequence[str], keys: Json, seed: int, folder: Path) -> Json:
         seconds = self.simulate(sites, keys, self.options.cores, seed, folder)
+        if isinstance(self.task, Documents):
+            return {"seconds": seconds, **{name: self.predicted(self.task, name, folder) for name in self.study.scored}}
         self.tributary(folder, "model export --model run --format safetensors --out merged")
         model = self.task.model(str(folder / "merged"), lora=False)
         return {"seconds": seconds, **{name: self.task.scores(model, records) for name, records in self.study.scored.items()}}
+
+    def predicted(self, task: Documents, part: str, folder: Path) -> Scores:
+        task.write(folder / "all" / f"{part}.jsonl", self.study.scored[part])
+        self.tributary(folder, f"predict --model run --data all/{part}.jsonl --out {part}.answers")
+        return task.scores_of_answers(task.read_answers(folder / f"{part}.answers"), self.study.scored[part])
 
     def timed(self, seed: int, folder: Path) -> Json:
         """A head-only job of one epoch encodes each record once, and does next to nothing else."""
@@ -133,7 +143,7 @@ class Row:
     def scores(self, run: str, measure: Callable[[int, Path], Json]) -> str:
         found = [each["validation" if self.options.validation else "test"] for each in self.results(run, measure)]
         score = self.mean([each["score"] for each in found])
-        if found and self.options.validation and self.task.head is not Head.CAUSAL_LM:
+        if found and self.options.validation and self.task.head is not Head.CAUSAL_LM and not isinstance(self.task, Documents):
             return f"{score}, loss {statistics.mean(each['loss'] for each in found):.3f}"
         return score
 
@@ -146,7 +156,10 @@ class Row:
             return self.scores(f"{self.ours}/shared", partial(self.trained, sites, overlaid(self.keys, shared)))
         if column == "alone":
             return "; ".join(f"{site} {self.scores(f'{self.ours}/alone-{site}', partial(self.trained, [site], self.keys))}" for site in sites)
-        if column == "peft":
+        if column == "tfidf":
+            suits = isinstance(self.task, (Texts, Documents)) and self.task.head is Head.SEQ_CLS
+            return self.scores(column, lambda seed, _: quality_tfidf.scores(self.study, seed)) if suits else ""
+        if column == "peft" and not isinstance(self.task, Documents):
             return self.scores(column, lambda seed, _: quality_pooled.lora(self.study, seed))
         if not isinstance(self.task, Classification):
             return ""

@@ -5,9 +5,11 @@ import io
 import random
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 
 from peft_tasks import Chat, Entities, Images, RankedTexts, Task, Texts
+from quality_answers import Documents, SeveralLabels, Spans
 
 MINILM = "sentence-transformers/all-MiniLM-L6-v2"
 
@@ -130,6 +132,13 @@ def hundred_to_one(data: Path) -> Study:
     return Study(task, sites, *([each for each in part if task.labels(each)[0] in task.classes] for part in whole.scored.values()))
 
 
+def answered(kind: type[Documents], name: str, data: Path) -> Study:
+    """The draft chooses the model."""
+    task = kind("", [])
+    sites = {file.stem: task.read(file) for file in found(data, f"{name}/sites/*.jsonl")}
+    return Study(task, sites, *split_off(shuffled(task.read(data / name / "test.jsonl")), 4))
+
+
 SUITE: dict[str, Callable[[Path], Study]] = {
     "banking77": banking77,
     "ten-sites": ten_sites,
@@ -140,4 +149,8 @@ SUITE: dict[str, Callable[[Path], Study]] = {
     "rare-class": rare_class,
     "one-class-site": one_class_site,
     "100-to-1": hundred_to_one,
+    "films": partial(answered, Documents, "films"),
+    "emotions": partial(answered, SeveralLabels, "emotions"),
+    "diagnoses": partial(answered, Documents, "diagnoses"),
+    "clinical-entities": partial(answered, Spans, "clinical-entities"),
 }

@@ -23,8 +23,9 @@ public final class TextWindows {
   /** A shorter window would hold little but the special tokens. */
   static final int MIN_STATED = 16;
 
-  /** Sentence encoders and taggers were trained on short texts, and do worse in a full context. */
-  private static final int SHORT = 128;
+  // These models were trained on short texts, and do worse in a full context.
+  private static final int OF_SENTENCE_ENCODER = 64;
+  private static final int OF_TAGGER = 128;
 
   private TextWindows() {}
 
@@ -50,7 +51,9 @@ public final class TextWindows {
 
   /** Returns the default window. A trained classifier keeps its answers to all texts that fit. */
   public static int usual(HeadRules head, boolean newOnSentenceEncoder, int context) {
-    return head.perToken() || newOnSentenceEncoder ? Math.min(SHORT, context) : context;
+    return Math.min(
+        context,
+        head.perToken() ? OF_TAGGER : newOnSentenceEncoder ? OF_SENTENCE_ENCODER : context);
   }
 
   public static TransformerConfig with(TransformerConfig model, @Nullable Integer window) {
