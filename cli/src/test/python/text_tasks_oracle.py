@@ -106,6 +106,18 @@ def exported(name: str, kind: Any, inputs: Any, labels: Any) -> Any:
     return output
 
 
+def best_valid(names: list[str], logits: Any) -> list[str]:
+    """The likeliest tags in which I- follows only its own type."""
+    paths = [(0.0, ["O"])]
+    for row in logits.tolist():
+        longer = [
+            [(total + value, [*tags, name]) for total, tags in paths if name[0] != "I" or tags[-1][2:] == name[2:]]
+            for name, value in zip(names, row, strict=True)
+        ]
+        paths = [max(each) for each in longer if each]
+    return max(paths)[1][1:]
+
+
 def check_entities(tokenizer: Any) -> None:
     names = ["O", "B-PER", "I-PER", "B-LOC", "I-LOC"]
     texts = [RANDOM.choices(list(WORDS), k=12) for _ in range(SITES)]
@@ -118,11 +130,9 @@ def check_entities(tokenizer: Any) -> None:
         texts, is_split_into_words=True, padding=True, return_tensors="pt"
     )
     kind = transformers.AutoModelForTokenClassification
-    best = exported("ner", kind, inputs, inputs.token_type_ids.tolist()).logits.argmax(
-        -1
-    )
+    logits = exported("ner", kind, inputs, inputs.token_type_ids.tolist()).logits
     found = [
-        [names[best[i, inputs.word_ids(i).index(word)]] for word in range(12)]
+        best_valid(names, logits[i, list(map(inputs.word_ids(i).index, range(12)))])
         for i in range(SITES)
     ]
     assert [json.loads(line)["predicted_tags"] for line in answers] == found
@@ -194,7 +204,11 @@ def check_label_sets(tokenizer: Any) -> None:
     ]
     close(ours, output.logits.sigmoid())
     close(loss, output.loss)
-    found = (output.logits > 0).numpy()
+    shares = output.logits.sigmoid().numpy()
+    found = shares > scores["threshold"]
+    assert [row["prediction"] for row in csv.DictReader(answers)] == ["|".join(np.array(list("abc"))[row]) for row in found]
+    highest = max(metrics.f1_score(gold, shares > tenths / 10, average="micro") for tenths in range(1, 10))
+    assert scores["f1"] >= highest - np.sqrt(highest * (1 - highest) / np.sum(gold)) / 2
     assert 0 < scores["f1"] < 1
     close(scores["f1"], metrics.f1_score(gold, found, average="micro"), 1e-12)
     close(scores["macroF1"], metrics.f1_score(gold, found, average="macro"), 1e-12)

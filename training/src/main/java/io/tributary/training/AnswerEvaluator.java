@@ -7,6 +7,7 @@ import io.tributary.common.model.TextModelConfig;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.finetune.FineTuningEngine;
+import io.tributary.training.pretrained.internal.heads.ConstrainedTags;
 import io.tributary.training.torch.TorchEngine;
 import java.io.IOException;
 import java.util.function.BiConsumer;
@@ -25,17 +26,20 @@ final class AnswerEvaluator {
   private final AnswerSums.Counter counter; // of a classifier
   private final EntityTally entities; // of a tagger
   private final ValueTally values; // of real targets
-  private final int[] answered; // by slot, of the batch at hand
+  private final float[][] answered; // a tagger's logits by slot, of the batch at hand
 
   /** An evaluator of batches of B sequences. */
   AnswerEvaluator(TextModelConfig config, int sequences) {
     boolean classifier = config.head().kind() == HeadRules.Kind.CLASSIFICATION;
     this.counter = classifier ? new AnswerSums.Counter(config.head().classes()) : null;
     this.head = config.head();
-    this.entities = head.kind() == HeadRules.Kind.TOKEN_CLASSIFICATION ? new EntityTally() : null;
+    this.entities =
+        head.kind() == HeadRules.Kind.TOKEN_CLASSIFICATION
+            ? new EntityTally(ConstrainedTags.suit(config))
+            : null;
     this.values = head.realTargets() ? new ValueTally(head) : null;
     this.answers = head.languageModel() ? config.vocabularySize() : head.classes();
-    this.answered = new int[head.perToken() ? sequences * config.contextLength() : sequences];
+    this.answered = new float[entities == null ? 0 : sequences * config.contextLength()][];
   }
 
   /** Adds what a model answers to a batch. */
@@ -91,7 +95,9 @@ final class AnswerEvaluator {
     loss += Math.log(sum) + largest - logits[target];
     targets++;
     int answer = firstOf(logits, largest);
-    answered[slot] = answer;
+    if (entities != null) {
+      answered[slot] = logits.clone();
+    }
     right += answer == target && logits[answer] == largest ? 1 : 0; // NaN never is
     if (counter != null) {
       double[] probabilities = new double[answers];

@@ -2,6 +2,7 @@ package io.tributary.training;
 
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.tags.MatchCounter;
+import io.tributary.common.tags.TagDecoder;
 import io.tributary.common.tags.TagSet;
 import io.tributary.training.engine.TokenBatch;
 import java.util.ArrayList;
@@ -12,14 +13,18 @@ import java.util.List;
  * cuts an entity.
  */
 final class EntityTally {
-  private final List<Integer> expected =
-      new ArrayList<>(); // of the text that may go on, as the next
-  private final List<Integer> predicted = new ArrayList<>();
+  private final List<Integer> expected = new ArrayList<>(); // of the text that may go on
+  private final boolean constrained;
+  private TagDecoder predicted;
   private TagSet tags;
   private MatchCounter finished;
 
-  /** Adds the next batch, with the tag that was predicted for each slot. */
-  void add(TokenBatch batch, int[] answers) {
+  EntityTally(boolean constrained) {
+    this.constrained = constrained;
+  }
+
+  /** Adds the next batch, with the logits of each slot. */
+  void add(TokenBatch batch, float[][] answers) {
     for (int sequence = 0; sequence < batch.sequences(); sequence++) {
       int first = sequence * batch.length();
       if (!batch.present(first)) {
@@ -27,6 +32,7 @@ final class EntityTally {
       }
       if (tags == null) {
         tags = batch.tags();
+        predicted = new TagDecoder(tags, constrained);
         finished = new MatchCounter(tags.types().size());
       }
       if (!batch.continues(sequence)) {
@@ -44,10 +50,7 @@ final class EntityTally {
   }
 
   private void countText(MatchCounter into) {
-    into.addTags(
-        tags,
-        expected.stream().mapToInt(tag -> tag).toArray(),
-        predicted.stream().mapToInt(tag -> tag).toArray());
+    into.addTags(tags, expected.stream().mapToInt(tag -> tag).toArray(), predicted.tags());
   }
 
   /** All that was added; more may follow. */

@@ -11,6 +11,9 @@ import io.tributary.training.examples.TextInput;
 import io.tributary.training.examples.TextWords;
 import io.tributary.training.examples.WordTags;
 import io.tributary.training.tokens.ByteTokenizer;
+import io.tributary.training.tokens.LocatedToken;
+import io.tributary.training.tokens.TextTokenizer;
+import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
@@ -32,7 +35,7 @@ class TaggedWindowsTest {
     Random random = new Random(seed);
     TextInput.Encoder encoder = new TextInput.Encoder(new ByteTokenizer(), context, false);
     MatchCounter whole = new MatchCounter(2);
-    EntityTally windowed = new EntityTally();
+    EntityTally windowed = new EntityTally(false);
     for (int texts = 0; texts < 3; texts++) {
       int[] expected = random.ints(1 + random.nextInt(30), 0, 5).toArray();
       int[] answered =
@@ -50,7 +53,10 @@ class TaggedWindowsTest {
         TokenBatch batch = new TokenBatch(2, context);
         tagged.fill(window, false, batch, window % 2);
         windowed.add(
-            batch, IntStream.range(0, batch.rows()).map(row -> batch.input(row) - '0').toArray());
+            batch,
+            IntStream.range(0, batch.rows())
+                .mapToObj(row -> oneHot(batch.input(row) - '0'))
+                .toArray(float[][]::new));
       }
       assertThat(windowed.sums().counts()).isEqualTo(whole.counts());
     }
@@ -81,5 +87,30 @@ class TaggedWindowsTest {
     text.fill(0, false, batch, 1);
     assertThat(IntStream.range(0, 8).map(batch::target))
         .containsExactly(1, 2, 2, -1, 1, -1, -1, -1);
+  }
+
+  private static float[] oneHot(int tag) {
+    float[] logits = new float[5];
+    logits[Math.floorMod(tag, 5)] = 1;
+    return logits;
+  }
+
+  @Test
+  void punctuationInsideATokenIsNoPartOfItsWord() {
+    TextTokenizer glued =
+        (TextTokenizer)
+            Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {TextTokenizer.class},
+                (proxy, method, arguments) ->
+                    method.getName().equals("locate")
+                        ? List.of(
+                            new LocatedToken(1, 0, 3),
+                            new LocatedToken(2, 3, 7),
+                            new LocatedToken(3, 8, 9))
+                        : new int[0]);
+    assertThat(
+            new TextWords(new TextInput.Encoder(glued, 8, false), ":20400. .", List.of()).words())
+        .containsExactly(new TextWords.Word(1, 6, 0), new TextWords.Word(8, 9, 2));
   }
 }

@@ -100,6 +100,23 @@ public final class TagSet {
   }
 
   /**
+   * The tags of which one must precede this one, as {@link #tagOf} tags a text; none if any may.
+   */
+  int[] predecessors(int index) {
+    Tag tag = tags.get(index);
+    return (tag.position() == Position.INSIDE || tag.position() == Position.END)
+            && indices.containsKey(new Tag(Position.BEGIN, tag.type()))
+        ? IntStream.range(0, tags.size())
+            .filter(before -> tag.continues(tags.get(before)))
+            .toArray()
+        : new int[0];
+  }
+
+  int size() {
+    return tags.size();
+  }
+
+  /**
    * The tag that keeps the next word in the entity of this tag, or outside; else {@link #ABSENT}.
    */
   public int continuing(int index) {

@@ -39,7 +39,21 @@ public final class TextWords {
     for (int i = 0; i < tokens.length; i++) {
       add(text, located.get(i), i);
     }
-    words = given.isEmpty() ? found : aligned(given);
+    words =
+        given.isEmpty() ? found.stream().map(word -> trimmed(text, word)).toList() : aligned(given);
+  }
+
+  /** Some tokens hold punctuation too, such as "2014." in XLM-R. That is no part of an entity. */
+  private static Word trimmed(String text, Word word) {
+    int start = word.start();
+    int end = word.end();
+    while (start < end && ",:;(".indexOf(text.charAt(start)) >= 0) {
+      start++;
+    }
+    while (start < end && ".,:;)".indexOf(text.charAt(end - 1)) >= 0) {
+      end--;
+    }
+    return start < end ? new Word(start, end, word.token()) : word;
   }
 
   private void add(String text, LocatedToken token, int index) {

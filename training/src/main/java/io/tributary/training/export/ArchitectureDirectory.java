@@ -58,7 +58,7 @@ final class ArchitectureDirectory {
     if (TextWindows.suit(config)) {
       change(
           directory.resolve(plan.asAdapter() ? "base_config.json" : "config.json"),
-          plan::stateWindow);
+          plan::addOwnKeys);
     }
     if (pooling.isPresent()) {
       add(pooling.get(), plan, directory);

@@ -4,6 +4,7 @@ import io.tributary.common.base.TextWindows;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.tags.ThresholdCounts;
+import io.tributary.training.pretrained.internal.heads.ConstrainedTags;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
@@ -19,6 +20,9 @@ final class CardAnswers {
             ? ""
             : model.head().perToken()
                 ? tagger(TextWindows.length(model))
+                    + (ConstrainedTags.suit(model)
+                        ? "# Tributary takes the likeliest tags in which every entity begins with B-. A pipeline tags each word alone.\n"
+                        : "")
                 : logits(TextWindows.length(model));
     return windows + (model.head().kind() == HeadRules.Kind.MULTI_LABEL ? labels(threshold) : "");
   }

@@ -22,6 +22,7 @@ import io.tributary.training.export.internal.tensors.SmallFiles;
 import io.tributary.training.pretrained.Checkpoint;
 import io.tributary.training.pretrained.ClassNames;
 import io.tributary.training.pretrained.internal.formats.ImageProcessor;
+import io.tributary.training.pretrained.internal.heads.ConstrainedTags;
 import io.tributary.training.tokens.SpecialTokens;
 import io.tributary.training.tokens.TokenizerFile;
 import java.io.IOException;
@@ -161,7 +162,7 @@ record TunedDirectory(
       if (!tensors.classifierUntouched()) {
         nameAnswers(model);
       }
-      stateWindow(model);
+      addOwnKeys(model);
       files.remove("generation_config.json");
       if (config.causal()) {
         namePadding(base.tokenizer(), model, files);
@@ -176,8 +177,12 @@ record TunedDirectory(
     return files;
   }
 
-  void stateWindow(ObjectNode model) {
-    model.remove(TextWindows.EXPORT_KEY);
+  /** Adds what Tributary needs to give the same answers with the export. */
+  void addOwnKeys(ObjectNode model) {
+    model.remove(List.of(TextWindows.EXPORT_KEY, ConstrainedTags.EXPORT_KEY));
+    if (ConstrainedTags.suit(config)) {
+      model.put(ConstrainedTags.EXPORT_KEY, true);
+    }
     if (config.head().window() != null) {
       model.put(TextWindows.EXPORT_KEY, TextWindows.length(config));
     }
