@@ -108,4 +108,11 @@ class JobNewTextsTest {
     assertThat(here.run(0, "job new --from ~letters.csv --model some/model"))
         .doesNotContain("multilingual");
   }
+
+  @Test
+  void longDocumentsGetTheDeeperEncoderWithoutAdapters() throws IOException {
+    here.writeReviews("long.csv", "film that we all went to see ".repeat(80));
+    assertThat(here.run(0, "job new --from ~long.csv"))
+        .contains("{from: intfloat/e5-small-v2, tuning: {kind: head-only}}", "long documents");
+  }
 }

@@ -29,7 +29,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -39,10 +38,6 @@ import java.util.stream.Stream;
 public final class FineTuningDraft {
   /** An English encoder that is small enough for a laptop. */
   public static final String DEFAULT_MODEL = "sentence-transformers/all-MiniLM-L6-v2";
-
-  /** An encoder of the same width for some fifty languages. */
-  static final String MULTILINGUAL_MODEL =
-      "sentence-transformers/paraphrase-multilingual-MiniLM-L12-v2";
 
   /**
    * Least texts for each class, in the mean. Rarer labels may be names, and a job goes to every
@@ -88,32 +83,19 @@ public final class FineTuningDraft {
       throw usage("pairs need two columns: name them, as by --text FIRST --text SECOND");
     }
     String keys = taskKeys(task, objective, wanted.label(), pairs, from, model, sites);
-    Optional<String> language =
-        model == null ? TextLanguage.otherThanEnglish(parts) : Optional.empty();
+
     return """
     # A draft: read it before it goes anywhere. Every site and the coordinator will see it.
     # %s. See docs/how-to/%s.md
     name: %s
-    model: {from: %s}
     """
             .formatted(
                 advice(objective),
                 objective == Objective.CLASSIFICATION && !pairs ? "fine-tuning" : "text-tasks",
-                validName(name, from, sites),
-                modelName(
-                    language.isPresent()
-                        ? MULTILINGUAL_MODEL
-                        : model == null ? DEFAULT_MODEL : model))
-        + language
-            .map(
-                found ->
-                    JobDraft.ASSUMED
-                        + "many texts are in "
-                        + found
-                        + ", so the model is multilingual. For English, add --model "
-                        + DEFAULT_MODEL
-                        + "\n")
-            .orElse("")
+                validName(name, from, sites))
+        + (model == null
+            ? DraftedEncoder.lines(parts, objective, pairs)
+            : "model: {from: " + modelName(model) + "}\n")
         + keys;
   }
 
