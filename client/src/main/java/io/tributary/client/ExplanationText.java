@@ -3,6 +3,7 @@ package io.tributary.client;
 import io.tributary.client.UpdateExplanation.Message;
 import io.tributary.client.internal.terms.MetricNames;
 import io.tributary.common.job.AnswerSums;
+import io.tributary.common.tags.ThresholdCounts;
 import java.util.Locale;
 import org.jspecify.annotations.NullMarked;
 
@@ -81,6 +82,10 @@ record ExplanationText(UpdateExplanation leaving) {
             out,
             "Named entities and multi-label send instead, per type or label, the counts of actual,");
         line(out, "predicted and correct cases, and the number of correct words or texts.");
+        line(
+            out,
+            "Multi-label sends them for each of %d thresholds.",
+            ThresholdCounts.THRESHOLDS.size());
         line(out, "A language model with evaluate.target-accuracy: the number of correct tokens.");
       }
     }

@@ -313,7 +313,10 @@ public final class TestScores {
         if (threshold.isEmpty()) {
           model
               .bestThreshold(types.size())
-              .filter(best -> best != ThresholdCounts.UNFITTED)
+              .filter(
+                  best ->
+                      model.at(Optional.of(best)).score(Metric.F1).value()
+                          > model.score(Metric.F1).value())
               .ifPresent(
                   best ->
                       lines.add(

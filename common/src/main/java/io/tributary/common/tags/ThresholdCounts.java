@@ -79,15 +79,24 @@ public record ThresholdCounts(List<Long> counts) {
     return counts.subList(first, first + width);
   }
 
-  /** Returns the threshold with the highest micro-F1, and of equal ones that nearest to a half. */
+  /**
+   * Returns a threshold whose micro-F1 is within half a standard error of the highest. Of those it
+   * takes the nearest to half that F1, which is best for a calibrated model (Lipton et al., 2014).
+   */
   public Optional<Double> best() {
-    return total(UNFITTED, 0) < MIN_EXPECTED
-        ? Optional.empty()
-        : THRESHOLDS.stream()
-            .max(
-                Comparator.<Double>comparingDouble(
-                        each -> total(each, 2) / (total(each, 0) + total(each, 1)))
-                    .thenComparingDouble(each -> -Math.abs(each - UNFITTED)));
+    double expected = total(UNFITTED, 0);
+    if (expected < MIN_EXPECTED) {
+      return Optional.empty();
+    }
+    double highest = THRESHOLDS.stream().mapToDouble(this::f1).max().orElseThrow();
+    double enough = highest - Math.sqrt(highest * (1 - highest) / expected) / 2;
+    return THRESHOLDS.stream()
+        .filter(each -> f1(each) >= enough)
+        .min(Comparator.comparingDouble(each -> Math.abs(each - highest / 2)));
+  }
+
+  private double f1(double threshold) {
+    return 2 * total(threshold, 2) / (total(threshold, 0) + total(threshold, 1));
   }
 
   private double total(double threshold, int column) {
