@@ -13,13 +13,13 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 @SuppressWarnings("ArrayRecordComponent") // never compared
-public record Document(int[] prefix, IntUnaryOperator token, int length, int[] suffix, int window) {
+public record Document(int[] prefix, IntUnaryOperator token, int count, int[] suffix, int window) {
   public Document {
     Checks.atLeast("model.head.window", window, prefix.length + suffix.length + 1);
   }
 
   public int windows() {
-    return Math.max(0, length - 1) / (window - prefix.length - suffix.length) + 1;
+    return Math.max(0, count - 1) / (window - prefix.length - suffix.length) + 1;
   }
 
   /** Sets the inputs of an empty sequence to one window. */
@@ -37,6 +37,6 @@ public record Document(int[] prefix, IntUnaryOperator token, int length, int[] s
   }
 
   private int start(int index) {
-    return (int) ((long) index * length / windows());
+    return (int) ((long) index * count / windows());
   }
 }

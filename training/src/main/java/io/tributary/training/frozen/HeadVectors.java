@@ -309,7 +309,7 @@ public final class HeadVectors implements AutoCloseable {
     }
     for (int sequence = 0; sequence < batch.sequences(); sequence++) {
       Document document = batch.document(sequence);
-      for (int i = 0; document != null && i < document.length(); i++) {
+      for (int i = 0; document != null && i < document.count(); i++) {
         sha256.update(
             bytes
                 .clear()

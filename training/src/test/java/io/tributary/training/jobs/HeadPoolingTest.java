@@ -211,6 +211,7 @@ class HeadPoolingTest {
                     false,
                     null,
                     null,
+                    null,
                     null));
     EmbeddedHistory.write(
         new HistoryFile(Histories.digestOfExport(out), history), out.resolve(config));

@@ -1,0 +1,91 @@
+package io.tributary.training.jobs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tributary.common.base.StatedJob;
+import io.tributary.common.base.Submission;
+import io.tributary.common.job.JobSpec;
+import io.tributary.training.pretrained.FamilyCheckpoints;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class TextWindowsTest {
+  private static final String CLASSES = "classes: [a, b]";
+  @TempDir static Path directory;
+
+  @BeforeAll
+  static void writeCheckpoints() throws IOException {
+    FamilyCheckpoints.write("modernbert", 2, directory.resolve("modern"));
+    Path pooling =
+        FamilyCheckpoints.write("bert", 1, directory.resolve("sentences")).resolve("1_Pooling");
+    Files.writeString(
+        Files.createDirectories(pooling).resolve("config.json"),
+        "{\"pooling_mode_mean_tokens\": true}");
+  }
+
+  private static StatedJob stated(String model, String data) throws IOException {
+    return StatedJobs.read(
+        Files.writeString(
+            directory.resolve("job.yaml"),
+            "{name: a, model: {from: %s}, data: {%s}}".formatted(model, data)));
+  }
+
+  private static Integer window(String model, String data) throws IOException {
+    return stated(model, data).resolve(() -> 2).job().model().head().window();
+  }
+
+  @Test
+  void theWindowFollowsTheModelAndWhatTheJobStates() throws IOException {
+    assertThat(window("sentences", CLASSES)).isEqualTo(64);
+    assertThat(window("modern", CLASSES)).isEqualTo(162);
+    assertThat(window("modern", "entities: [PER]")).isEqualTo(128);
+    assertThat(window("sentences, context-length: 100", CLASSES)).isEqualTo(100);
+    assertThat(window("sentences, head: {window: 20}", CLASSES)).isEqualTo(20);
+    assertThat(window("sentences, head: {window: 0}", CLASSES)).isNull();
+    assertThat(window("sentences", CLASSES + ", pairs: true")).isNull();
+  }
+
+  @Test
+  void aWindowThatCannotServeIsRefused() {
+    assertThatThrownBy(() -> window("modern, head: {window: 3}", CLASSES))
+        .hasMessageContaining("window is 3 but must be at least 16");
+    assertThatThrownBy(() -> window("modern, head: {window: 999}", CLASSES))
+        .hasMessageContaining("at most 162 tokens");
+    assertThatThrownBy(() -> window("modern, head: {window: 20}", CLASSES + ", pairs: true"))
+        .hasMessageContaining("single texts");
+  }
+
+  @Test
+  void olderSitesJobsAndWeightsKeepCutTextsAndPyTorch() throws IOException {
+    StatedJob stated = stated("modern", CLASSES);
+    Submission today =
+        StatedJobs.submission(stated, () -> 2, any -> Optional.empty(), Optional.empty());
+    JobSpec older = today.fallbacks().get(0);
+    assertThat(today.job().model().base().architecture()).isNull();
+    assertThat(older.model().base().architecture().type()).isEqualTo("modernbert");
+    assertThat(older.model().head().window()).isNull();
+    assertThat(
+            StatedJobs.submission(
+                    stated,
+                    () -> 2,
+                    any -> Optional.empty(),
+                    Optional.of(new Submission(older, List.of())))
+                .job())
+        .isEqualTo(older);
+    assertThat(
+            stated("modern, initial-weights: " + "a".repeat(64), CLASSES)
+                .startingFrom(older.modelConfig())
+                .resolve(() -> 2)
+                .job()
+                .model()
+                .base())
+        .isEqualTo(older.model().base());
+  }
+}
