@@ -1,5 +1,7 @@
 """TF-IDF with logistic regression on the pooled texts, which is what a user tries first."""
 
+from __future__ import annotations
+
 import importlib
 import itertools
 from collections.abc import Sequence

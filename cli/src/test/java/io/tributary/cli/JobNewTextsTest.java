@@ -95,6 +95,7 @@ class JobNewTextsTest {
   @CsvSource({
     "German, Die Patientin kam mit starken Schmerzen in der Brust zu uns., Wir haben ihn nach drei Tagen ohne Beschwerden nach Hause entlassen.",
     "Chinese, 这家酒店的房间非常干净而且服务人员很热情, 我们等了两个小时才吃到饭以后不会再来了",
+    "Chinese, 客户还没有支付账单, 我们在商店等待包裹",
     ", The patient came to our ward with severe pain in her chest., We sent him home after three days without any further complaints."
   })
   void onlyAnotherLanguageGetsAMultilingualModel(String language, String one, String other)

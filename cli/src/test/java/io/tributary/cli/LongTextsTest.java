@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -117,5 +118,16 @@ class LongTextsTest {
       assertThat(exported.get("loss").asDouble())
           .isCloseTo(scores.get("loss").asDouble(), within(1e-5));
     }
+    here.write(
+        "few.csv",
+        Files.readString(here.directory().resolve("test.csv"))
+            .lines()
+            .limit(40)
+            .collect(Collectors.joining("\n")));
+    here.write("next.yaml", "{name: next, rounds: 1, model: {from: run}}");
+    here.run(0, "simulate --job ~next.yaml --data ~few.csv --sites 2 --out ~next");
+    assertThat(here.run(0, "predict --model ~next --data ~few.csv"))
+        .contains("probability of " + threshold);
+    assertThat(here.run(0, "model show --model ~next")).contains("windows of 20 tokens");
   }
 }

@@ -9,7 +9,7 @@ import io.tributary.common.base.CachedStarts;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.history.Histories;
-import io.tributary.common.history.TrainingJob;
+import io.tributary.common.history.ModelHistory;
 import io.tributary.common.job.DataRules;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.ModelSpec;
@@ -22,7 +22,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -80,10 +79,10 @@ public final class ModelOrigin {
     if (initial == null || Objective.of(config) != Objective.MULTI_LABEL) {
       return Optional.empty();
     }
-    List<TrainingJob> jobs = Histories.of(model.path(), model.description()).jobs();
-    return jobs.size() < 2
-        ? Optional.empty()
-        : Optional.ofNullable(jobs.get(jobs.size() - 2).threshold());
+    ModelHistory history = Histories.of(model.path(), model.description());
+    return new ModelHistory(
+            history.origin(), history.jobs().subList(0, Math.max(0, history.jobs().size() - 1)))
+        .threshold();
   }
 
   /** An export or an import has nothing that tells what it was before training. */

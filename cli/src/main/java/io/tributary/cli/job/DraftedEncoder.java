@@ -37,14 +37,8 @@ final class DraftedEncoder {
       return line(DEEPER + ", tuning: {kind: head-only}")
           + JobDraft.ASSUMED
           + "the texts are long documents, which this model classifies best for its cost. Remove `tuning` to train adapters too, which takes many times as long\n";
-    } else if (objective == Objective.MULTI_LABEL) {
-      return line(DEEPER)
-          + JobDraft.ASSUMED
-          + "with several labels, this model is worth twice the time of "
-          + usual
-          + "\n";
     }
-    return line(usual) + "# For opinions or tone, " + DEEPER + " is better, in twice the time.\n";
+    return line(usual) + "# For sentiment, try " + DEEPER + " with only its head trained.\n";
   }
 
   private static String line(String keys) {

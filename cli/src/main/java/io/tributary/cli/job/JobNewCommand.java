@@ -86,7 +86,7 @@ final class JobNewCommand extends Verb {
           "For texts and images: the pretrained model to fine-tune, by its name on the Hugging Face hub"
               + " or its directory, which may be an earlier result. Default: "
               + FineTuningDraft.DEFAULT_MODEL
-              + ", for images "
+              + " (long or non-English texts get another), for images "
               + ImageDraft.DEFAULT_MODEL
               + ", or for plain text and conversations "
               + ChatDraft.DEFAULT_MODEL

@@ -83,8 +83,9 @@ final class TextLanguage {
       }
     }
     String rest = String.join(" ", words);
-    return passages.isEmpty()
-            && rest.getBytes(StandardCharsets.UTF_8).length >= PASSAGE_CHARACTERS / 3
+    int bytes = rest.getBytes(StandardCharsets.UTF_8).length;
+    boolean otherScript = bytes > 1.5 * rest.length(); // a few words are then enough
+    return passages.isEmpty() && (otherScript || bytes >= PASSAGE_CHARACTERS / 3)
         ? List.of(rest)
         : passages;
   }

@@ -2,6 +2,7 @@ package io.tributary.cli.model;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.algorithm.UpdateRules;
+import io.tributary.common.base.TextWindows;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.ExternalConfig;
@@ -55,7 +56,8 @@ public record ModelView(
       double trainableShare,
       long bytesPerUpdate,
       @JsonInclude(JsonInclude.Include.NON_NULL) BaseModel base,
-      @JsonInclude(JsonInclude.Include.NON_NULL) TuningRules.Quantization quantization) {}
+      @JsonInclude(JsonInclude.Include.NON_NULL) TuningRules.Quantization quantization,
+      @JsonInclude(JsonInclude.Include.NON_NULL) Integer window) {}
 
   /** A tensor; where it is trainable, updates carry it. */
   public record Tensor(String name, List<Integer> shape, int parameters, boolean trainable) {}
@@ -87,7 +89,8 @@ public record ModelView(
             description.config().base(),
             text instanceof TransformerConfig transformer
                 ? transformer.tuning().quantization()
-                : null),
+                : null,
+            text == null || text.head().window() == null ? null : TextWindows.length(text)),
         layout.tensors().stream().map(ModelView::tensor).toList(),
         description.table());
   }
@@ -139,6 +142,9 @@ public record ModelView(
     } else if (summary.program() == null) {
       fact(out, "model", "%s, %s", summary.stack(), summary.head());
       fact(out, "context length", "%,d tokens", summary.contextLength());
+      if (summary.window() != null) {
+        fact(out, "long texts", "are read whole, in windows of %,d tokens", summary.window());
+      }
       fact(out, "vocabulary", "%,d tokens", summary.vocabularySize());
       fact(out, "tokenizer", "%s", summary.tokenizer());
     } else {

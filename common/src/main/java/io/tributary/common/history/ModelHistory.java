@@ -127,9 +127,11 @@ public record ModelHistory(Origin origin, List<TrainingJob> jobs) {
     return jobs.stream().reduce((earlier, later) -> later);
   }
 
-  /** Returns the threshold of several labels that was fitted for these weights. */
+  /** Returns the threshold of several labels. A job that could fit none keeps the earlier one. */
   public Optional<Double> threshold() {
-    return lastJob().map(TrainingJob::threshold);
+    return jobs.stream()
+        .flatMap(job -> Stream.ofNullable(job.threshold()))
+        .reduce((earlier, later) -> later);
   }
 
   public ModelPrivacy privacy() {
@@ -140,10 +142,7 @@ public record ModelHistory(Origin origin, List<TrainingJob> jobs) {
   public List<String> lines() {
     List<String> lines = new ArrayList<>(List.of("base: " + origin.text()));
     jobs.forEach(job -> lines.add("trained by " + job.text()));
-    threshold()
-        .ifPresent(
-            fitted ->
-                lines.add("threshold of its labels: " + fitted + ", fitted on validation data"));
+
     lines.add(privacy().line());
     return lines.stream().map(line -> OneLine.of(line, Integer.MAX_VALUE)).toList();
   }

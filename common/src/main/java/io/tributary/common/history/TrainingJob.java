@@ -183,7 +183,8 @@ public record TrainingJob(
             dpSgd != null
                 ? dpSgd.describe()
                 : noise == Noise.NONE ? "no DP-SGD" : "privacy unknown",
-            secureAggregation ? ", secure aggregation" : "",
+            (secureAggregation ? ", secure aggregation" : "")
+                + (threshold == null ? "" : ", fitted threshold " + threshold),
             interruption()
                 .map(
                     lost ->

@@ -17,7 +17,7 @@
       hint: Its name on the Hugging Face hub. This one reads English; for other languages take sentence-transformers/paraphrase-multilingual-MiniLM-L12-v2.
       choices:
         - {value: sentence-transformers/all-MiniLM-L6-v2, label: English}
-        - {value: intfloat/e5-small-v2, label: "English documents, opinions or several labels"}
+        - {value: intfloat/e5-small-v2, label: long English documents}
         - {value: sentence-transformers/paraphrase-multilingual-MiniLM-L12-v2, label: some fifty languages}
     - key: objective
       label: Task

@@ -55,8 +55,8 @@ final class CardAnswers {
             # The model reads a long text in windows of equal length. A pipeline does not.
             encoded = tokenizer(text, return_special_tokens_mask=True, verbose=False)
             ids, special = encoded.input_ids, encoded.special_tokens_mask
-            start, length = special.index(0), special.count(0)
-            count = (length - 1) // (window - special.count(1)) + 1
+            start, length = (special + [0]).index(0), special.count(0)
+            count = max(0, length - 1) // (window - special.count(1)) + 1
             cuts = [start + i * length // count for i in range(count + 1)]
             windows = [ids[:start] + ids[a:b] + ids[start + length:] for a, b in zip(cuts, cuts[1:])]
             return sum(model(input_ids=torch.tensor([each], device=model.device)).logits[0] for each in windows) / count

@@ -292,7 +292,7 @@ record ModelCard(
 
   private String missingWeightsNote() {
     return adapter && !model.head().languageModel()
-        ? "\nWhile it loads the base, transformers may report weights of the head as `MISSING`. That is expected: the adapter brings them.\n"
+        ? "\nWhile it loads the base, transformers may report weights of the head, or of a block that pools the tokens, as `MISSING`. That is expected: the adapter brings them.\n"
         : "";
   }
 
