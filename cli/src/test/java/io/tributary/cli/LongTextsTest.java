@@ -97,6 +97,9 @@ class LongTextsTest {
     JsonNode scores = here.json("evaluate --model ~run --data ~test.csv");
     double threshold = scores.get("threshold").asDouble();
     assertThat(threshold).isLessThan(0.4);
+    assertThat(here.directory().resolve("run/report.html"))
+        .content()
+        .contains("at the fitted threshold " + threshold);
     assertThat(scores.get("f1").asDouble()).isGreaterThan(0.3);
     assertThat(said)
         .contains(

@@ -75,7 +75,11 @@ final class ClassFigures {
               untrained.contains(name) ? "no training record in this job" : "", Sheet.Look.WARN));
       rows.add(row);
     }
-    return List.of(new Sheet.Table("Scores by class", heads, rows));
+    String threshold =
+        kept.map(record -> record.heldOut().scores().threshold())
+            .map(fitted -> ", at the fitted threshold " + fitted)
+            .orElse("");
+    return List.of(new Sheet.Table("Scores by class" + threshold, heads, rows));
   }
 
   private static Sheet.Figure figure(double score) {
