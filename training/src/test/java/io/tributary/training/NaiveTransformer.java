@@ -300,6 +300,7 @@ public final class NaiveTransformer {
               case GELU -> geluTanh(h[t][i]);
               case GELU_ERF -> h[t][i] * normalDistribution(h[t][i]);
               case SWIGLU -> h[t][i] / (1 + Math.exp(-h[t][i])) * h[t][f + i];
+              case GEGLU -> throw new IllegalArgumentException("only a base model has GeGLU");
               case EXPERTS -> throw new IllegalStateException();
             };
       }
