@@ -142,6 +142,8 @@ class Case:
         if "untrained" in self.ours:
             self.require_logits(base, "the source", "untrained")
         model = PeftModel.from_pretrained(base, adapter, is_trainable=True, strict_adapter_check="error").eval()
+        if config.model_type == "modernbert":  # in float32, PyTorch's own gradients are off by half the bound
+            model.double()
         self.backward(self.require_logits(model, "the adapter"))
         ours = load_file(self.directory / "gradient/adapter_model.safetensors")
         for matrix in ("lora_A", "lora_B"):

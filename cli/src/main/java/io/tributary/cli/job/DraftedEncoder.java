@@ -38,7 +38,10 @@ final class DraftedEncoder {
           + JobDraft.ASSUMED
           + "the texts are long documents, which this model classifies best for its cost. Remove `tuning` to train adapters too, which takes many times as long\n";
     }
-    return line(usual) + "# For sentiment, try " + DEEPER + " with only its head trained.\n";
+    return line(usual)
+        + "# For sentiment, try "
+        + DEEPER
+        + " with `model.tuning.kind` set to head-only.\n";
   }
 
   private static String line(String keys) {

@@ -1,6 +1,7 @@
 package io.tributary.common.job;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tributary.common.model.AttentionRules;
 import io.tributary.common.model.FeedForwardRules;
@@ -163,6 +164,8 @@ class JobChoicesTest {
     }
     // It comes with model.from alone: ModelFromTest.
     all.remove(HeadRules.Pooling.FAMILY);
+    // So does this: TransformersOracleTest.
+    all.remove(FeedForwardRules.Kind.GEGLU);
     // So do these: TextTasksTest.
     all.removeAll(
         List.of(
@@ -182,6 +185,12 @@ class JobChoicesTest {
     RecurrentConfig config = (RecurrentConfig) JobSpec.fromJson(job.toJson()).model().textConfig();
     assertThat(config.cell()).hasToString(cell);
     assertThat(config.embeddingWidth()).isEqualTo(4);
+  }
+
+  @Test
+  void gegluIsRefusedWithoutABaseModel() {
+    assertThatThrownBy(() -> read(JOB.formatted(", feed-forward: {kind: geglu}")))
+        .hasMessageContaining("choose swiglu");
   }
 
   @Test

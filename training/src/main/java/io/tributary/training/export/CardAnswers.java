@@ -40,7 +40,7 @@ final class CardAnswers {
   }
 
   private static String tagger(int window) {
-    return "tokenizer.model_max_length = %d  # for long texts, give the pipeline stride=%d and aggregation_strategy=\"first\"\n"
+    return "tokenizer.model_max_length = %d  # for long texts, give a token-classification pipeline stride=%d and aggregation_strategy=\"first\"\n"
         .formatted(window, window / 4);
   }
 
