@@ -61,7 +61,7 @@ public final class PyTorchEncoders {
         .norm(NormRules.LAYER_NORM)
         .feedForward(FeedForwardRules.GELU)
         .biases(true)
-        .head(masked ? HeadRules.languageModel(model.head().kind(), true) : model.head())
+        .head(masked ? HeadRules.languageModel(model.head().kind(), false) : model.head())
         .tuning(TuningRules.lora(8, 16, TuningRules.BLOCK_LAYERS.toArray(String[]::new)))
         .base(
             new BaseModel(
