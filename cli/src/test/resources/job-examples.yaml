@@ -220,6 +220,9 @@ model.head.pooling:
   data: {classes: [ham, spam]}
 model.head.predicted-tokens:
   model: {preset: gpt-tiny, head: {kind: causal-lm, predicted-tokens: 2}}
+model.head.window:
+  model: {from: google-bert/bert-base-uncased, head: {window: 128}}
+  data: {classes: [ham, spam]}
 model.head.prior:
   model: {from: google-bert/bert-base-uncased, head: {prior: [0.9, 0.1]}}
   data: {classes: [ham, spam]}

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.tributary.common.history.HistoryFile;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.NewModelDirectory;
 import io.tributary.common.store.Json;
@@ -59,6 +60,9 @@ class EvaluateTest extends ExampleFederation {
     Workspace there = new Workspace(shared.resolve(task.name()));
     NewModelDirectory.keep(
         there.directory().resolve("copy"), ModelDirectory.at(there.directory().resolve("run")));
+    Files.copy(
+        ModelDirectory.at(there.directory().resolve("run")).path().resolve(HistoryFile.NAME),
+        there.directory().resolve("copy").resolve(HistoryFile.NAME));
     JsonNode scores = there.json("evaluate --model ~copy --data ~test.jsonl");
     assertSame(scores.path("loss"), run.path("testLoss"));
     String key = task.score.equals("loss") ? "accuracy" : task.score;

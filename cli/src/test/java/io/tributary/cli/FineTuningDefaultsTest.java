@@ -150,7 +150,7 @@ class FineTuningDefaultsTest {
   @Tag("slow")
   void aRunUnderTheEarlierDefaultsGoesOnFromItsShortFileButNotFromAChangedOne() throws IOException {
     job(
-        "pooling: family",
+        "pooling: family, window: 0",
         CLASSES
             + ", aggregation: {rule: weighted-mean}, local: {steps: 10, batch-size: 16, learning-rate: 0.001}");
     String digest = simulated("run");
@@ -273,7 +273,7 @@ class FineTuningDefaultsTest {
 
   @Test
   void aJobOfTheLastReleaseKeepsItsStepsAndBounds() throws IOException {
-    JobSpec stored = job("", CLASSES + ", " + DEFAULTS_OF_D3DFAFFE);
+    JobSpec stored = job("window: 0", CLASSES + ", " + DEFAULTS_OF_D3DFAFFE);
     JobSpec today = job("", CLASSES);
     assertThat(continued(here.directory().resolve("job.yaml"), stored))
         .isEqualTo(stored)
@@ -305,7 +305,7 @@ class FineTuningDefaultsTest {
 
   @Test
   void theLastReleasesJobIsAFallbackForPoliciesThatWereWrittenForIt() throws IOException {
-    JobSpec released = job("", CLASSES + ", " + DEFAULTS_OF_D3DFAFFE);
+    JobSpec released = job("window: 0", CLASSES + ", " + DEFAULTS_OF_D3DFAFFE);
     assertThat(withFallbacks(here.directory().resolve("job.yaml"), job("", CLASSES)))
         .extracting(Submission::fallbacks)
         .matches(fallbacks -> fallbacks.contains(released));

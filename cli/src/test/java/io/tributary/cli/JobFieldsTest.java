@@ -65,6 +65,7 @@ class JobFieldsTest {
           "objective",
           "data.classes",
           "model.head.pooling",
+          "model.head.window",
           "model.tuning.alpha",
           "local.final-learning-rate",
           "round.quorum",

@@ -7,6 +7,7 @@ import io.tributary.common.base.FineTuningDefaults;
 import io.tributary.common.base.JobMethod;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.older.EarlierDefaults;
 import io.tributary.training.jobs.StatedJobs;
@@ -82,6 +83,7 @@ class JobMethodTest {
   void aFallbackIsNotBlamedOnItsOwnDefaults() throws IOException {
     StatedJob stated = stated("", "");
     assertThat(EarlierDefaults.withFallbacks(stated, job(stated)).fallbacks())
+        .filteredOn(job -> !Exchanges.areIn(job))
         .isNotEmpty()
         .allSatisfy(
             job ->
@@ -146,7 +148,9 @@ class JobMethodTest {
     StatedJob sgd = stated("", "local: {optimizer: sgd}");
     assertThat(job(sgd).local().learningRate()).isGreaterThan(0.01);
 
-    StatedJob earlier = sgd.taking(each -> each != FineTuningDefaults.NewDefault.SGD_RATE);
+    StatedJob earlier =
+        sgd.taking(
+            each -> !FineTuningDefaults.NewDefault.Release.F0BE87FC.laterDefaults().contains(each));
     for (Optional<StatedJob> stored : List.of(Optional.of(earlier), Optional.<StatedJob>empty())) {
       Submission begun = new Submission(job(earlier), List.of(), Set.of(), stored);
       assertThat(

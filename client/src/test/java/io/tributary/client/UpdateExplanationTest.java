@@ -113,7 +113,8 @@ final class UpdateExplanationTest {
                     "privacy.score_total",
                     "privacy.score_noise",
                     "privacy.renyi_costs",
-                    "training_classes")));
+                    "training_classes",
+                    "threshold_counts")));
     assertThat(explanation.text())
         .contains(
             "update.total_bytes, update.chunk_bytes, update.chunk_digests, weight, metrics",

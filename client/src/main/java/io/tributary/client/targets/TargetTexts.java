@@ -217,10 +217,12 @@ public final class TargetTexts implements RecordExamples {
   public List<String> warnings() {
     long windowed = IntStream.of(windows).filter(count -> count > 1).count();
     List<String> warnings = new ArrayList<>();
-    if (windowed > 0 && head.window() == null) {
+    if (windowed > 0) {
       warnings.add(
           windowed
-              + " texts are longer than model.context-length: they are read whole, in overlapping windows");
+              + " texts are longer than "
+              + (head.window() == null ? "model.context-length" : "model.head.window")
+              + ": they are read whole, in overlapping windows");
     }
     if (misaligned > 0) {
       warnings.add(

@@ -182,7 +182,8 @@ class HeadPoolingTest {
   @Test
   void initialWeightsKeepTheReleasedHeadAndAnotherPoolingIsRefused() {
     String from = "m, initial-weights: " + "a".repeat(64);
-    assertThat(model(from, CLASSES)).isEqualTo(model("m, head: {pooling: family}", CLASSES));
+    assertThat(model(from, CLASSES))
+        .isEqualTo(model("m, head: {pooling: family, window: 160}", CLASSES));
     assertThat(model(from, "data: {entities: [PER]}").head().prior()).isNull();
     assertThatThrownBy(
             () -> StartingWeights.requireSameMeaning(model(from, CLASSES), model("m", CLASSES)))
