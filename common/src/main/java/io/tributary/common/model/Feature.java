@@ -24,6 +24,9 @@ import java.util.Set;
  * @param values of a category
  * @param gap what an empty cell becomes: a number, or one of the values; absent or {@code drop}:
  *     its row is left out
+ * @param knots in place of a scaling: the number's effect is linear between each two of these, and
+ *     levels off beyond them. A gap is then flagged as well as filled
+ * @param unseen which of the values stands for any other; null if the job cannot read another
  */
 public record Feature(
     String name,
@@ -33,7 +36,11 @@ public record Feature(
     Double deviation,
     Scale scale,
     @JsonDeserialize(contentUsing = Word.class) List<String> values,
-    @JsonDeserialize(using = Word.class) String gap) {
+    @JsonDeserialize(using = Word.class) String gap,
+    List<Double> knots,
+    @JsonDeserialize(using = Word.class) String unseen) {
+  private static final int MAX_KNOTS = 64;
+
   /** Most values of a category, and most classes of a table. */
   public static final int MAX_VALUES = 1_000;
 
@@ -96,6 +103,7 @@ public record Feature(
       Checks.absent(of + "mean", mean, "numbers");
       Checks.absent(of + "deviation", deviation, "numbers");
       Checks.absent(of + "scale", scale, "numbers");
+      Checks.absent(of + "knots", knots, "numbers");
       Checks.required(of + "values", values, "a category");
       Checks.range(of + "the number of values or classes", values.size(), 2, MAX_VALUES);
       Set<String> seen = new HashSet<>();
@@ -111,9 +119,23 @@ public record Feature(
             "%sgap is %s but must be drop or one of %s: add it to the values"
                 .formatted(of, gap, values));
       }
+      if (unseen != null && !values.contains(unseen)) {
+        throw new IllegalArgumentException(
+            "%sunseen is %s but must be one of %s: add it to the values"
+                .formatted(of, unseen, values));
+      }
     } else {
       Checks.absent(of + "values", values, "categories");
-      requireScaling(of, range, mean, deviation, scale);
+      Checks.absent(of + "unseen", unseen, "categories");
+      if (knots == null) {
+        requireScaling(of, range, mean, deviation, scale);
+      } else {
+        Checks.absent(of + "range", range, "numbers without knots");
+        Checks.absent(of + "mean", mean, "numbers without knots");
+        Checks.absent(of + "deviation", deviation, "numbers without knots");
+        Checks.absent(of + "scale", scale, "numbers without knots");
+        knots = checkedKnots(of, knots);
+      }
       range = range == null ? null : List.copyOf(range);
       if (gap != null) {
         try {
@@ -124,6 +146,33 @@ public record Feature(
         }
       }
     }
+  }
+
+  /** A feature without knots, and without a value for unseen ones. */
+  public Feature(
+      String name,
+      Kind kind,
+      List<Double> range,
+      Double mean,
+      Double deviation,
+      Scale scale,
+      List<String> values,
+      String gap) {
+    this(name, kind, range, mean, deviation, scale, values, gap, null, null);
+  }
+
+  private static List<Double> checkedKnots(String of, List<Double> knots) {
+    Checks.range(of + "the number of knots", knots.size(), 2, MAX_KNOTS);
+    for (int i = 0; i < knots.size(); i++) {
+      Checks.required(of + "a knot", knots.get(i));
+      Checks.range(of + "a knot", knots.get(i), -MAX_NUMBER, MAX_NUMBER);
+      if (i > 0 && knots.get(i).floatValue() - knots.get(i - 1).floatValue() < Float.MIN_NORMAL) {
+        throw new IllegalArgumentException(
+            "%sknots is %s but each must exceed the one before it, within seven digits: sort them, and name each once"
+                .formatted(of, knots));
+      }
+    }
+    return List.copyOf(knots);
   }
 
   private static void requireScaling(
@@ -172,13 +221,16 @@ public record Feature(
     return kind == Kind.CATEGORY;
   }
 
-  /** The number that is scaled to 0; of a category, whose index stays as it is, 0. */
+  /** The number that is scaled to 0. A category's index and a number with knots are not scaled. */
   public double centre() {
-    return mean != null ? mean : middle();
+    return knots != null ? 0 : mean != null ? mean : middle();
   }
 
-  /** The middle of its range, or else its mean. */
+  /** The median of its knots, or the middle of its range, or else its mean. */
   public double middle() {
+    if (knots != null) {
+      return (knots.get((knots.size() - 1) / 2) + knots.get(knots.size() / 2)) / 2;
+    }
     return range != null ? (range.get(0) + range.get(1)) / 2 : mean != null ? mean : 0;
   }
 
@@ -210,6 +262,8 @@ public record Feature(
     private Scale scale;
     private List<String> values;
     private String gap;
+    private List<Double> knots;
+    private String unseen;
 
     private Builder() {}
 
@@ -253,9 +307,19 @@ public record Feature(
       return this;
     }
 
+    public Builder knots(List<Double> knots) {
+      this.knots = knots;
+      return this;
+    }
+
+    public Builder unseen(String unseen) {
+      this.unseen = unseen;
+      return this;
+    }
+
     /** Makes the record, with the checks of its constructor. */
     public Feature build() {
-      return new Feature(name, kind, range, mean, deviation, scale, values, gap);
+      return new Feature(name, kind, range, mean, deviation, scale, values, gap, knots, unseen);
     }
   }
 }

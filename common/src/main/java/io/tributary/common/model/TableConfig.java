@@ -226,7 +226,8 @@ public record TableConfig(
   /** How many inputs a feature becomes. */
   public int width(Feature feature) {
     if (!feature.categorical()) {
-      return 1;
+      // With knots: the pieces between them, two tails, and the flag of a gap.
+      return feature.knots() == null ? 1 : feature.knots().size() + (feature.gap() == null ? 1 : 2);
     }
     return embeddingWidth() > 0 ? embeddingWidth() : feature.values().size();
   }

@@ -3,6 +3,7 @@ package io.tributary.training.table;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.ImageSize;
 import io.tributary.common.model.TableConfig;
+import io.tributary.common.model.internal.table.TableInputs;
 import io.tributary.common.privacy.NoisySum;
 import io.tributary.training.samediff.NativeLayer;
 import java.util.ArrayList;
@@ -196,11 +197,11 @@ final class TableNetwork {
     }
   }
 
-  /** Numbers as they are; categories one-hot, or as their embeddings. */
+  /** The {@link TableInputs} of a row, with the embeddings of its categories; or a picture. */
   private final class Inputs extends Stage {
     private static final int NUMBER = -1;
     private final int embedding;
-    private final int[] places;
+    private final TableInputs inputs;
     private final int[] tables;
     private final int end;
 
@@ -210,12 +211,10 @@ final class TableNetwork {
               ? config.inputs()
               : config.features().stream().mapToInt(config::width).sum());
       embedding = config.embeddingWidth();
-      places = new int[config.features().size()];
-      tables = new int[places.length];
-      for (int f = 0, at = 0; f < places.length; f++) {
+      inputs = new TableInputs(config);
+      tables = new int[config.features().size()];
+      for (int f = 0; f < tables.length; f++) {
         Feature feature = config.features().get(f);
-        places[f] = at;
-        at += config.width(feature);
         tables[f] = feature.categorical() ? take(feature.values().size() * embedding) : NUMBER;
       }
       end = taken;
@@ -226,19 +225,15 @@ final class TableNetwork {
       for (int r = 0; r < n; r++) {
         float[] in = x[r];
         float[] out = y[r];
-        if (places.length == 0) {
+        if (tables.length == 0) {
           System.arraycopy(in, 0, out, 0, width); // a picture
         } else {
-          Arrays.fill(out, 0);
+          inputs.write(in, out);
         }
-        for (int f = 0; f < places.length; f++) {
-          if (tables[f] == NUMBER) {
-            out[places[f]] = in[f];
-          } else if (embedding == 0) {
-            out[places[f] + (int) in[f]] = 1;
-          } else {
+        for (int f = 0; embedding > 0 && f < tables.length; f++) {
+          if (tables[f] != NUMBER) {
             System.arraycopy(
-                parameters, tables[f] + embedding * (int) in[f], out, places[f], embedding);
+                parameters, tables[f] + embedding * (int) in[f], out, inputs.place(f), embedding);
           }
         }
       }
@@ -248,9 +243,9 @@ final class TableNetwork {
     void backward(int n, float[][] dx) {
       Arrays.fill(gradient, 0, end, 0);
       for (int r = 0; r < n; r++) {
-        for (int f = 0; f < places.length; f++) {
+        for (int f = 0; f < tables.length; f++) {
           for (int i = 0; tables[f] != NUMBER && i < embedding; i++) {
-            gradient[tables[f] + embedding * (int) x[r][f] + i] += dy[r][places[f] + i];
+            gradient[tables[f] + embedding * (int) x[r][f] + i] += dy[r][inputs.place(f) + i];
           }
         }
       }

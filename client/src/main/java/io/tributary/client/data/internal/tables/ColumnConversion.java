@@ -3,6 +3,7 @@ package io.tributary.client.data.internal.tables;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.common.model.Feature;
+import io.tributary.common.model.internal.table.Pieces;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -52,7 +53,7 @@ public final class ColumnConversion {
             ? DROPPED
             : feature.categorical()
                 ? (float) feature.values().indexOf(feature.gap())
-                : Float.parseFloat(feature.gap());
+                : feature.knots() != null ? Pieces.MISSING : Float.parseFloat(feature.gap());
     gapNumbers = new float[here.gaps().size()];
     plain = !feature.categorical() && factor == 1 && offset == 0 && gapNumbers.length == 0;
     if (cells == null) {
@@ -114,7 +115,7 @@ public final class ColumnConversion {
     return column;
   }
 
-  /** The value that fills a missing one, or {@link #DROPPED}. */
+  /** The value that fills a missing one, {@link Pieces#MISSING}, or {@link #DROPPED}. */
   public float gap() {
     return gap;
   }

@@ -93,7 +93,7 @@ public final class ColumnFindings {
 
   /** Whether this is a numeric feature that the site does not scale itself. */
   public boolean isScaledByJob() {
-    return !isLabel && !feature.categorical() && feature.scale() == null;
+    return !isLabel && !feature.categorical() && feature.scale() == null && feature.knots() == null;
   }
 
   /** The distance from the smallest number to the largest, after the job's scaling. */
