@@ -1598,8 +1598,8 @@ def simulate(job, sites=None, trainer=None, *, data=None, labels=None, out=None,
     """Runs a federation on this machine, and returns its `Run`.
 
     job      a dict or a YAML file (docs/reference/jobs.md). With a trainer it has no `model`.
-    sites    how many; or each site's own data, as a list, or as a dict by name. For a directory of texts, None
-             makes a site of each file or folder.
+    sites    how many; or each site's own data, as a list, or as a dict by name. For a directory, None makes
+             a site of each table, or of each file or folder of texts.
     trainer  a class or an object with model, train and evaluate. Without one, `data` names a file.
     data     (x, y), or a torch Dataset. It is dealt to the sites.
     labels   what a partition by classes deals by. Default: the last part of the data.

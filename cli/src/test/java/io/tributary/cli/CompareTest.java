@@ -95,6 +95,19 @@ class CompareTest extends ExampleFederation {
         .containsExactly("better", "better");
   }
 
+  @Test
+  void eachTableOfAFolderIsASiteUnlessSitesAreCountedOrTheTablesLieInFolders() throws IOException {
+    threeCopies("local: {steps: 2}");
+    String deal = "simulate partition --job ~job.yaml --data ~sites";
+    assertThat(run(0, deal))
+        .contains("north", "south", "west")
+        .isEqualTo(run(0, deal + " --partition by-file"));
+    assertThat(run(0, deal + " --sites 3")).contains("site-03").doesNotContain("north");
+    assertThat(run(2, deal + " --partition iid")).contains("--sites is missing");
+    new Workspace(directory).write("sites/east/north.csv", noisyRows(4, 50));
+    assertThat(run(2, deal)).contains("--sites is missing");
+  }
+
   /** Writes the sites and a job with these keys, and returns the command that compares them. */
   private String threeCopies(String keys) throws IOException {
     Workspace here = new Workspace(directory);

@@ -110,7 +110,7 @@ public final class SimulateCommand extends Verb {
       scope = ScopeType.INHERIT,
       description =
           "The number of virtual sites. Without it, each file or folder in a directory of texts or images is a site."
-              + " A table needs it, except with --site-column or --partition by-file.")
+              + " So is each file in a directory of tables. A single table needs it, or --site-column.")
   private Integer sites;
 
   @Option(
@@ -200,7 +200,7 @@ public final class SimulateCommand extends Verb {
           "How the data is split among sites: "
               + Partition.KINDS
               + ". See docs/reference/simulation.md."
-              + " Default: iid, or by-file for texts and images without --sites.")
+              + " Default: iid, or by-file for a directory without --sites.")
   private String partition;
 
   @Option(

@@ -247,13 +247,7 @@ final class ScenarioData {
     Require.that(
         scenario.text == null && scenario.label == null,
         "--text and --label are for texts, but the job reads a table: leave them out");
-    choosePartition(
-        sites == null
-                && scenario.data != null
-                && job.analysis() != null
-                && Files.isDirectory(scenario.data)
-            ? "by-file"
-            : "iid");
+    choosePartition(sites == null && filesAreSites(job) ? "by-file" : "iid");
     if (scenario.trainer != null
         && scenario.data == null
         && scenario.siteColumn == null
@@ -274,6 +268,18 @@ final class ScenarioData {
       sites = rows.naturalSites(job.analysis() != null).size();
     }
     return rows;
+  }
+
+  /** Images are no sites, and with tables in folders it is unclear whether files or folders are. */
+  private boolean filesAreSites(JobSpec job) {
+    Path data = scenario.data;
+    if (data == null || !Files.isDirectory(data)) {
+      return false;
+    }
+    return job.analysis() != null
+        || (DataFormat.at(data) != DataFormat.IMAGES
+            && DataFiles.at(data).stream()
+                .allMatch(file -> data.relativize(file).getNameCount() == 1));
   }
 
   /** Reads the test set, and warns if it repeats the sites' data. */
