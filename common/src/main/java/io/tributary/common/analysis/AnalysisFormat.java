@@ -20,7 +20,9 @@ public enum AnalysisFormat {
   /** Computes curves on the whole grid, finds any rare value, and has more keys. */
   V2(2),
   /** For curves: counts as at risk only those who are followed beyond a time. */
-  V3(3);
+  V3(3),
+  /** For trees: has {@code unseen}. */
+  V4(4);
 
   private final int number;
   private final String program;
@@ -51,12 +53,21 @@ public enum AnalysisFormat {
 
   /** The format of a job, which names a model if it was stored or offered. */
   public static AnalysisFormat of(AnalysisRules rules, @Nullable ModelConfig stated) {
-    Optional<AnalysisFormat> kept = of(stated).filter(old -> old != V1 || !hasKeysOfV2(rules));
+    if (needsV4(rules)) {
+      return V4;
+    }
+    Optional<AnalysisFormat> kept =
+        of(stated).filter(old -> old != V4 && (old != V1 || !hasKeysOfV2(rules)));
     if (rules.method() == Method.KAPLAN_MEIER) {
       return kept.orElse(V3);
     }
     boolean faultyInV1 = rules.poolsCells() && rules.method() != Method.TREES;
     return kept.orElse(faultyInV1 || hasKeysOfV2(rules) ? V2 : V1);
+  }
+
+  private static boolean needsV4(AnalysisRules rules) {
+    return rules.method() == Method.TREES
+        && rules.covariates().stream().anyMatch(each -> each.unseen() != null);
   }
 
   private static boolean hasKeysOfV2(AnalysisRules rules) {

@@ -125,13 +125,15 @@ public record AnalysisRules(
    * @param log whether a regression takes the number's natural logarithm
    * @param knots of a natural cubic spline, ascending and in the column's unit; the outer two are
    *     the boundary knots
+   * @param unseen which of the values stands for any other, in a covariate of trees
    */
   public record Variable(
       String name,
       @JsonDeserialize(contentUsing = Word.class) List<String> values,
       @JsonDeserialize(using = Word.class) String reference,
       Boolean log,
-      List<Double> knots) {
+      List<Double> knots,
+      @JsonDeserialize(using = Word.class) String unseen) {
     private static final int MAX_KNOTS = 10;
 
     /** A column that is used as it stands. */
@@ -139,10 +141,16 @@ public record AnalysisRules(
       this(name, values, reference, null, null);
     }
 
+    /** A column without a value for unseen ones. */
+    public Variable(
+        String name, List<String> values, String reference, Boolean log, List<Double> knots) {
+      this(name, values, reference, log, knots, null);
+    }
+
     /** Checks it as a feature. */
     @JsonCreator(mode = JsonCreator.Mode.PROPERTIES)
     public Variable {
-      values = feature(name, values).values();
+      values = feature(name, values, unseen).values();
       if (reference != null && (values == null || !values.contains(reference))) {
         throw new IllegalArgumentException(
             "column %s: reference is %s but must be one of its values: list them all"
@@ -193,12 +201,21 @@ public record AnalysisRules(
 
     /** As a table reads it: a category becomes its place among the {@link #levels}. */
     public Feature feature() {
-      return feature(name, values == null ? null : levels());
+      return feature(name, values == null ? null : levels(), unseen);
     }
 
-    private static Feature feature(String name, List<String> values) {
+    private static Feature feature(String name, List<String> values, String unseen) {
       return new Feature(
-          name, null, null, null, null, values == null ? Feature.Scale.SITE : null, values, null);
+          name,
+          null,
+          null,
+          null,
+          null,
+          values == null ? Feature.Scale.SITE : null,
+          values,
+          null,
+          null,
+          unseen);
     }
 
     private Variable binary(String key) {
@@ -314,6 +331,18 @@ public record AnalysisRules(
     Stream.of(event, outcome)
         .filter(Objects::nonNull)
         .forEach(column -> column.requirePlain(method == Method.LINEAR));
+    Stream.of(
+            Stream.of(outcome, event, group),
+            Stream.ofNullable(method == Method.TREES || covariates == null ? columns : covariates)
+                .flatMap(List::stream))
+        .flatMap(part -> part)
+        .filter(Objects::nonNull)
+        .forEach(
+            column ->
+                Checks.absent(
+                    "unseen of column " + column.name(),
+                    column.unseen(),
+                    "the covariates of trees"));
     event = event == null ? null : event.binary("event");
     if (method == Method.LOGISTIC) {
       outcome = outcome.binary("outcome");

@@ -10,6 +10,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.SummedValues;
+import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.FloatFile;
@@ -93,13 +94,23 @@ public record AnalysisProgram(JobSpec job) implements RoundProgram {
     return Kinds.create(JobSpec.class, stated);
   }
 
-  /** A job in format 3 as sites without that format can run it; empty for any other job. */
+  /** A job in format 3 or 4 as sites without that format can run it; empty if there is none. */
   public static Optional<JobSpec> forOlderSites(JobSpec job) {
+    if (job.analysis() != null && plan(job).has(AnalysisFormat.V4)) {
+      return Optional.of(Kinds.with(job, "analysis", earlierTrees(job.analysis())));
+    }
     if (job.analysis() == null || !plan(job).has(AnalysisFormat.V3)) {
       return Optional.empty();
     }
     ExternalConfig older =
         Kinds.with(job.model().external(), "program", AnalysisFormat.V2.program());
     return Optional.of(Kinds.with(job, "model", Kinds.with(job.model(), "external", older)));
+  }
+
+  private static AnalysisRules earlierTrees(AnalysisRules rules) {
+    return Kinds.with(
+        rules,
+        "covariates",
+        rules.covariates().stream().map(each -> Kinds.with(each, "unseen", null)).toList());
   }
 }

@@ -106,6 +106,9 @@ public record Caller(
   /** The same for survival curves in format 3. */
   public static final String ANALYSES_3 = "analyses/3";
 
+  /** The same for trees in format 4. */
+  public static final String ANALYSES_4 = "analyses/4";
+
   /**
    * The same for a job that states {@code dataset}, {@code sites}, {@code purpose} or {@code
    * reference}.
@@ -126,6 +129,7 @@ public record Caller(
           ANALYSES,
           ANALYSES_2,
           ANALYSES_3,
+          ANALYSES_4,
           BASE_MODELS,
           CHAT,
           CHAT_2,

@@ -9,6 +9,7 @@ import io.tributary.common.analysis.AnalysisPlan;
 import io.tributary.common.analysis.FittedModel;
 import io.tributary.common.analysis.SiteRows;
 import io.tributary.common.analysis.SumWriter;
+import io.tributary.common.analysis.SummedRows;
 import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.analysis.result.BoostedTrees;
 import io.tributary.common.job.JobSpec;
@@ -132,6 +133,20 @@ class BoostingTest {
             .orElseThrow();
     assertThat(stump.predict(new double[] {rare})[0]).isCloseTo(7, within(1e-5));
     assertThat(stump.predict(new double[] {0})[0]).isCloseTo(2, within(1e-5));
+  }
+
+  @Test
+  void onlyACovariateOfTreesHasAValueForUnseenOnes() {
+    String category = "{name: c, values: [p, other], unseen: other}";
+    AnalysisPlan plan = plan("outcome: y, covariates: [" + category + "]");
+    assertThat(plan.rules().covariates().get(0).feature().unseen()).isEqualTo("other");
+    assertThat(plan.format()).isEqualTo(4);
+    assertThat(plan(COLUMNS + "outcome: y").hasFirstFormat()).isTrue();
+    assertThatThrownBy(() -> plan("covariates: [x], outcome: " + category))
+        .hasMessageContaining("unseen of column c");
+    assertThatThrownBy(
+            () -> SummedRows.plan("method: linear, outcome: y, covariates: [" + category + "]", 1))
+        .hasMessageContaining("the covariates of trees");
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.tributary.coordinator.internal.sites;
 
 import com.google.protobuf.ByteString;
+import io.tributary.common.analysis.AnalysisFormat;
 import io.tributary.common.base.PyTorchEncoders;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.exchange.Exchanges;
@@ -55,7 +56,8 @@ public record SiteVersion(List<String> capabilities) {
           new Need(
               Caller.ANALYSES_2,
               job -> job.analysis() != null && !AnalysisProgram.plan(job).hasFirstFormat()),
-          new Need(Caller.ANALYSES_3, job -> AnalysisProgram.forOlderSites(job).isPresent()),
+          new Need(Caller.ANALYSES_3, job -> hasFormat(job, AnalysisFormat.V3)),
+          new Need(Caller.ANALYSES_4, job -> hasFormat(job, AnalysisFormat.V4)),
           new Need(Caller.BASE_MODELS, "model.from", job -> job.model().base() != null),
           new Need(Caller.VISION, "pretrained models of images", JobSpec::finetunesOnImages),
           new Need(
@@ -113,6 +115,10 @@ public record SiteVersion(List<String> capabilities) {
     return lacking
         .or(() -> unreadableClass(job))
         .map(what -> "its client lacks " + what + ": this site must upgrade Tributary");
+  }
+
+  private static boolean hasFormat(JobSpec job, AnalysisFormat format) {
+    return job.analysis() != null && AnalysisProgram.plan(job).has(format);
   }
 
   private static boolean needsChat(JobSpec job, String version) {
