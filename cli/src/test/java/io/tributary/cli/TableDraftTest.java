@@ -53,15 +53,15 @@ class TableDraftTest {
   @Test
   void spellingsAreOneValueButGenotypesAreNot() throws IOException {
     assertThat(draft("k", i -> List.of("Yes", "no", "YES", "no ", "yes").get(i % 5)))
-        .contains("values: [no, Yes]");
+        .contains("values: [no, Yes, other]");
     assertThat(draft("k", i -> List.of("AA", "Aa", "aa").get(i % 3)))
-        .contains("values: [AA, Aa, aa]");
+        .contains("values: [AA, Aa, aa, other]");
   }
 
   @Test
   void codesWithLettersAreACategoryButTyposAndBoundsAreNot() throws IOException {
     assertThat(draft("k", i -> List.of("1", "2", "3a", "4", "5").get(i % 5)))
-        .contains("kind: category, values: [1, 2, 3a, 4, 5]")
+        .contains("values: [1, 2, 3a, 4, 5, other]")
         .doesNotContain("no numbers");
     for (IntFunction<Object> number :
         List.<IntFunction<Object>>of(

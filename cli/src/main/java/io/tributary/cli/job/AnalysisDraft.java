@@ -14,10 +14,12 @@ import io.tributary.common.model.AnalysisRules.Method;
 import io.tributary.common.model.KebabCase;
 import io.tributary.common.model.TreeRules;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -343,9 +345,14 @@ final class AnalysisDraft {
                 : columns.lines(
                     column,
                     () ->
-                        later.containsKey(column.index())
-                            ? offer(column, later.get(column.index()))
-                            : entry(column)));
+                        hasTooManyLevels(column)
+                            ? List.of(
+                                JobDraft.LEFT_OUT
+                                    + OneLine.of(column.name())
+                                    + " (too many different values for a category: group them, or take --analysis trees)")
+                            : later.containsKey(column.index())
+                                ? offer(column, later.get(column.index()))
+                                : entry(column)));
       }
       unused.clear();
     }
@@ -369,11 +376,9 @@ final class AnalysisDraft {
 
   private List<String> entry(ColumnProfile column) {
     boolean describes = asked.method == Method.TABLE_ONE;
-    boolean number = column.isNumber() && !(describes && isBinary(column));
+
     List<String> entry = new ArrayList<>(DraftColumns.doubts(column));
-    entry.add(
-        0,
-        "- " + (number ? shortForm(column) : category(column) + DraftColumns.valueNotes(column)));
+    entry.add(0, "- " + variable(column));
     String name = OneLine.of(column.name());
     codes(column).ifPresent(entry::add);
     if (!describes
@@ -387,8 +392,34 @@ final class AnalysisDraft {
     return entry;
   }
 
+  /** Only a predictor may take rare values as one: a level of a regression must mean something. */
+  private boolean hasTooManyLevels(ColumnProfile column) {
+    return asked.method != Method.TREES && !column.holdsAmounts() && !column.isCategory();
+  }
+
+  private String variable(ColumnProfile column) {
+    if ((column.holdsAmounts() && !(asked.method == Method.TABLE_ONE && isBinary(column)))
+        || (column.isNumber() && hasTooManyLevels(column))) {
+      return shortForm(column);
+    }
+    if (asked.method != Method.TREES || column.keptValues().isEmpty()) {
+      return category(column) + DraftColumns.valueNotes(column, column.values());
+    }
+    List<String> kept = column.keptValues().stream().sorted(ColumnRoles.EVENT_LAST).toList();
+    String other = DraftColumns.spelled("other", kept);
+    Set<String> values = new LinkedHashSet<>(kept);
+    values.add(other);
+    return "{name: %s, values: %s, unseen: %s}%s"
+        .formatted(
+            shortForm(column),
+            JobDraft.words(values),
+            Word.yaml(other),
+            DraftColumns.valueNotes(column, kept));
+  }
+
   private Optional<String> codes(ColumnProfile column) {
     return isAmount(column)
+            && column.holdsAmounts()
             && column.isWhole()
             && column.distinctNumbers() <= MOST_CODES
             && column.isCategory()

@@ -7,7 +7,9 @@ import io.tributary.client.data.cells.Words;
 import io.tributary.common.config.Word;
 import io.tributary.common.model.Feature;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.DoubleSummaryStatistics;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
@@ -18,8 +20,16 @@ import java.util.stream.IntStream;
 
 /** What one column of a table holds, as far as the draft of a job needs it. */
 final class ColumnProfile {
-  /** A column with more different words is taken for free text. */
+  /** Most values of a category that keeps all of them. */
   static final int MAX_VALUES = 50;
+
+  /** A column of so few values keeps its rare ones too. */
+  private static final int FEW_VALUES = 10;
+
+  private static final int MAX_KEPT_VALUES = 200;
+
+  /** A rarer value teaches a model little, and a job that names it tells of few people. */
+  static final int MIN_KEPT_ROWS = 20;
 
   /** Least rows for each value of a category, in the mean. */
   private static final int ROWS_A_VALUE = 5;
@@ -27,6 +37,9 @@ final class ColumnProfile {
   /** A number with a subdivision, such as 3a, 1b2, 4ER+ or 3+. */
   private static final Pattern CODE =
       Pattern.compile("\\d{1,3}([ ._-]?\\p{L}[\\p{L}\\d+-]{0,5}|\\+{1,3})");
+
+  /** A code such as V58 or E849.1, which no slip of the hand makes of an amount. */
+  private static final Pattern LETTER_FIRST = Pattern.compile("\\p{Lu}{1,2}\\d+(\\.\\d+)?");
 
   /** More different numbers are amounts, whatever stands between them. */
   private static final int MAX_CODE_NUMBERS = 20;
@@ -47,6 +60,8 @@ final class ColumnProfile {
   private final int distinct;
   private final boolean isNumber;
   private List<String> values;
+  private List<String> keptValues;
+  private Boolean holdsAmounts;
 
   /** Looks at the numbers in the first {@code rows} rows. */
   ColumnProfile(Table table, int index, int rows, String jobName) {
@@ -71,7 +86,18 @@ final class ColumnProfile {
     codes = MissingCodes.among(numbers, different);
     amounts =
         DoubleStream.of(numbers).filter(number -> !codes.contains(number)).summaryStatistics();
-    isNumber = sorted.length > words() && distinct > 1 && !holdsCodes();
+    isNumber = sorted.length > words() && distinct > 1 && !holdsCodes() && !hasLetteredCodes();
+  }
+
+  private boolean hasLetteredCodes() {
+    long coded =
+        words() == 0
+            ? 0
+            : spellings().entrySet().stream()
+                .filter(value -> LETTER_FIRST.matcher(value.getKey()).matches())
+                .mapToLong(Map.Entry::getValue)
+                .sum();
+    return coded >= MIN_CODE_CELLS && 2 * coded > words();
   }
 
   /** Whether it is a category such as 1, 2, 3a, 3b. Unlike typing errors, its letters repeat. */
@@ -144,6 +170,53 @@ final class ColumnProfile {
     return isNumber;
   }
 
+  /** Whether it has only 0 and 1, or 1 and 2. As a category, it shows a site's other coding. */
+  boolean isFlag() {
+    return isNumber
+        && distinct == 2
+        && words() == 0
+        && (sorted[0] == 0 || sorted[0] == 1)
+        && sorted[sorted.length - 1] == sorted[0] + 1
+        && isCategory();
+  }
+
+  /** Whether it has numbers, and they are counts or amounts and no codes. */
+  boolean holdsAmounts() {
+    if (holdsAmounts == null) {
+      holdsAmounts = isNumber && !CodeColumns.holdsCodes(this);
+    }
+    return holdsAmounts;
+  }
+
+  /**
+   * The values that a predictor tells apart, while it takes the rest as one; none if too few cells
+   * recur for a category.
+   */
+  List<String> keptValues() {
+    if (keptValues == null) {
+      List<Map.Entry<String, Long>> frequent =
+          Vocabulary.merged(spellings()).entrySet().stream()
+              .filter(value -> value.getValue() >= MIN_KEPT_ROWS && Feature.isWord(value.getKey()))
+              .sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
+              .toList();
+      double share =
+          frequent.size() < 2
+              ? 0
+              : frequent.stream().mapToDouble(Map.Entry::getValue).sum()
+                  / (table.rows() - column().gaps());
+      if (isCategory() && (values().size() <= FEW_VALUES || share < 0.9 || !column().complete())) {
+        keptValues = values();
+      } else {
+        Map<String, Long> kept = new LinkedHashMap<>();
+        frequent.stream()
+            .limit(share < 0.25 ? 0 : MAX_KEPT_VALUES)
+            .forEach(value -> kept.put(value.getKey(), value.getValue()));
+        keptValues = JobDraft.values(kept);
+      }
+    }
+    return keptValues;
+  }
+
   /** The values of a category, or the classes of a label. */
   List<String> values() {
     if (values == null && wording != null) {
@@ -153,7 +226,7 @@ final class ColumnProfile {
           (!column().complete() || sorted.length < column().numbers().getCount())
                   && words() == 0
                   && distinct <= MAX_VALUES
-              ? numbers().distinct().mapToObj(Word::of).sorted().toList()
+              ? numbers().distinct().mapToObj(Word::of).distinct().sorted().toList()
               : JobDraft.values(column().spellings());
     }
     return values;
@@ -164,9 +237,14 @@ final class ColumnProfile {
     return wording != null ? wording.spellings() : column().spellings();
   }
 
+  /** Whether it makes a category with all of its values. */
   boolean isCategory() {
+    return isCategory(MAX_VALUES);
+  }
+
+  boolean isCategory(int maxValues) {
     return (column().complete() || (words() == 0 && distinct <= MAX_VALUES))
-        && values().size() <= Math.min(MAX_VALUES, (table.rows() - column().gaps()) / ROWS_A_VALUE)
+        && values().size() <= Math.min(maxValues, (table.rows() - column().gaps()) / ROWS_A_VALUE)
         && values().stream().allMatch(Feature::isWord);
   }
 
@@ -186,7 +264,8 @@ final class ColumnProfile {
           .map(number -> codes.contains(number) ? Double.NaN : number)
           .toArray();
     }
-    Vocabulary known = Vocabulary.ofValues(values());
+    Vocabulary known =
+        Vocabulary.ofValues(isCategory(Feature.MAX_VALUES) ? values() : keptValues());
     return IntStream.of(rows)
         .mapToObj(wording == null ? table.texts(index) : wording::word)
         .mapToInt(known::indexOf)
@@ -202,11 +281,12 @@ final class ColumnProfile {
   }
 
   String range() {
-    double step = step();
+    // A job takes no narrower range, and none beyond the largest number.
+    double step = Math.max(step(), 10 / Feature.MAX_NUMBER);
     return "range: [%s, %s]"
         .formatted(
-            Word.of(Math.floor(amounts.getMin() / step) * step),
-            Word.of(Math.ceil(amounts.getMax() / step) * step));
+            Word.of(Math.max(-Feature.MAX_NUMBER, Math.floor(amounts.getMin() / step) * step)),
+            Word.of(Math.min(Feature.MAX_NUMBER, Math.ceil(amounts.getMax() / step) * step)));
   }
 
   String roundMean() {

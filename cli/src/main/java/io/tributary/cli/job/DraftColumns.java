@@ -18,16 +18,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
  * The columns of a table as any draft sees them: which are fit for a job, and which need a look.
  */
 final class DraftColumns {
-  private static final Pattern PLACE =
-      Pattern.compile(
-          "(?i)inst(itution)?|site|cent(er|re)|hospital|clinic|ward|branch|region|race|ethnicity");
 
   private final Table table;
   private final Consumer<DataProblem> warnings;
@@ -148,18 +144,13 @@ final class DraftColumns {
   static List<String> doubts(ColumnProfile column) {
     List<String> lines = new ArrayList<>();
     missingCodes(column).ifPresent(lines::add);
-    if (column.isNumber() && column.words() > 0) {
+    if (column.holdsAmounts() && column.words() > 0) {
       lines.add(
           JobDraft.WARNING
               + column.name()
               + " has cells that are no numbers, and is refused until they are mapped: `tributary client data` shows them");
     }
-    if (column.isNumber() && column.isWhole() && PLACE.matcher(column.name()).matches()) {
-      lines.add(
-          JobDraft.WARNING
-              + column.name()
-              + " seems to hold codes, not amounts: make it a category, or take it out");
-    }
+
     return lines;
   }
 
@@ -178,9 +169,11 @@ final class DraftColumns {
 
   static Optional<String> missingCodes(ColumnProfile column) {
     List<String> codes =
-        column.isNumber()
+        column.holdsAmounts()
             ? column.missingCodes().stream().map(Word::of).toList()
-            : column.values().stream().filter(value -> value.matches("-9|-?99+|--?")).toList();
+            : column.isCategory()
+                ? column.values().stream().filter(value -> value.matches("-9|-?99+|--?")).toList()
+                : List.of();
     return codes.isEmpty()
         ? Optional.empty()
         : Optional.of(
@@ -193,14 +186,24 @@ final class DraftColumns {
     return UserErrorException.usage(table.source().path() + " " + why);
   }
 
-  /** The comments behind a category's values. */
-  static String valueNotes(ColumnProfile column) {
+  /** The spelling that some values have for a word, or else the word. */
+  static String spelled(String word, List<String> values) {
+    int at = Vocabulary.ofValues(values).indexOf(word);
+    return at < 0 ? word : values.get(at);
+  }
+
+  /** The comments behind the values that a draft lists for a category. */
+  static String valueNotes(ColumnProfile column, List<String> listed) {
+    Vocabulary known = Vocabulary.ofValues(listed);
     return (column.column().spellings().size() > column.values().size()
             ? "  # spellings that differ in case or spaces are one value"
             : "")
-        + (column.column().values().values().stream()
-                .anyMatch(count -> count < SiteCheck.LEAST_COUNT)
+        + (column.column().values().entrySet().stream()
+                .anyMatch(
+                    value ->
+                        value.getValue() < SiteCheck.LEAST_COUNT && known.contains(value.getKey()))
             ? "  # a value is rare here: may others know of it?"
-            : "");
+            : "")
+        + (listed.size() < column.values().size() ? "  # without the rare values" : "");
   }
 }

@@ -35,10 +35,11 @@ final class LabelLeakage {
   }
 
   boolean isIn(ColumnProfile column) {
-    double[] cells = column.sample(rows, column.isNumber());
-    boolean few = !column.isNumber() || 5 * column.distinctNumbers() <= Math.min(rows.length, 100);
+    double[] cells = column.sample(rows, column.holdsAmounts());
+    boolean few =
+        !column.holdsAmounts() || 5 * column.distinctNumbers() <= Math.min(rows.length, 100);
     if (numeric) {
-      return (column.isNumber() && correlates(pairs(cells, labels)))
+      return (column.holdsAmounts() && correlates(pairs(cells, labels)))
           || (few && byThresholds(pairs(labels, cells)));
     }
     // A date of death gives the label away by being there.

@@ -15,9 +15,9 @@ import java.util.stream.IntStream;
 
 /** Finds a column that seems to identify patients, and has one of them twice. */
 public final class RepeatedIds {
-  private static final Pattern PERSON =
+  static final Pattern PERSON =
       Pattern.compile(
-          "(.* )?((pat|pt|patient|patienten|subj|usubj|subject|participant|person|customer|nhs) ?(id|no|nr|nbr|num|number|nummer|code|key|identifier|#)|mrn|ssn)|[pe]?id|record id|patient|subject|participant|person");
+          "(.* )?((pat|pt|patient|patienten|subj|usubj|subject|participant|person|customer|client|member|user|nhs) ?(id|no|nr|nbr|num|number|nummer|code|key|identifier|#)|mrn|ssn)|[pe]?id|record id|patient|subject|participant|person");
 
   private RepeatedIds() {}
 

@@ -5,6 +5,7 @@ import io.tributary.client.data.Table;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
+import io.tributary.common.model.Feature;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -39,10 +40,15 @@ final class TableDraft {
     this.table = table;
     columns = new DraftColumns(table, warnings);
     label = columns.named(labelName, "--label");
-    if (!predictsNumber() && (label.values().size() < 2 || !label.isCategory())) {
+    if (!Feature.isWord(label.name())) {
       throw columns.refused(
-          "has %s different values in %s, but a label is a number or has 2 to %s classes: name another --label"
-              .formatted(label.values().size(), label.name(), ColumnProfile.MAX_VALUES));
+          "has a label whose name is not 1 to %s printable characters: rename the column"
+              .formatted(Feature.MAX_CHARACTERS));
+    }
+    if (!predictsNumber() && (label.values().size() < 2 || !label.isCategory(Feature.MAX_VALUES))) {
+      throw columns.refused(
+          "has %s different values in %s, but a label is a number or has 2 to %s classes, with five rows a class on average: name another --label"
+              .formatted(label.values().size(), label.name(), Feature.MAX_VALUES));
     }
   }
 
@@ -51,14 +57,19 @@ final class TableDraft {
   }
 
   boolean predictsNumber() {
-    return label.isNumber() && (label.distinctNumbers() > MAX_CODES || !label.isWhole());
+    return label.isNumber()
+        && (label.distinctNumbers() > MAX_CODES || !label.isWhole())
+        && (label.holdsAmounts() || !label.isCategory(Feature.MAX_VALUES));
   }
 
   /** The lines of {@code data.features}, as many as a job has room for. */
   List<String> features() {
     LabelLeakage leakage = new LabelLeakage(label, predictsNumber(), columns.rows());
     List<String> lines = new ArrayList<>();
-    long bytes = 0;
+    long bytes =
+        predictsNumber()
+            ? 0
+            : JobDraft.words(label.values()).getBytes(StandardCharsets.UTF_8).length;
     for (int at = 0; at < table.names().size(); at++) {
       ColumnProfile column = columns.at(at);
       List<String> own =
@@ -98,7 +109,7 @@ final class TableDraft {
     lines.add(
         "- {name: "
             + Word.yaml(column.name())
-            + (column.isNumber() ? number(column) : category(column)));
+            + (column.holdsAmounts() && !column.isFlag() ? number(column) : category(column)));
     lines.addAll(DraftColumns.doubts(column));
     if (leakage.isIn(column)) {
       lines.add(
@@ -117,18 +128,19 @@ final class TableDraft {
         + "}";
   }
 
+  /** Other sites will have values that this table lacks, and missing ones where it has none. */
   private static String category(ColumnProfile column) {
-    Set<String> values = new LinkedHashSet<>(column.values());
-    String unknown =
-        values.stream().filter("unknown"::equalsIgnoreCase).findFirst().orElse("unknown");
-    boolean gaps = column.column().gaps() > 0;
-    if (gaps) {
-      values.add(unknown);
-    }
-    return ", kind: category, values: "
-        + JobDraft.words(values)
-        + (gaps ? ", gap: " + unknown : "")
-        + "}"
-        + DraftColumns.valueNotes(column);
+    List<String> kept = column.keptValues();
+    String other = DraftColumns.spelled("other", kept);
+    String gap = column.column().gaps() > 0 ? DraftColumns.spelled("unknown", kept) : other;
+    Set<String> values = new LinkedHashSet<>(kept);
+    values.add(gap);
+    values.add(other);
+    return ", values: %s, gap: %s, unseen: %s}%s"
+        .formatted(
+            JobDraft.words(values),
+            Word.yaml(gap),
+            Word.yaml(other),
+            DraftColumns.valueNotes(column, kept));
   }
 }

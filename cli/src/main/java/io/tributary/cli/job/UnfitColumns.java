@@ -11,16 +11,21 @@ import java.util.regex.Pattern;
  * it holds.
  */
 final class UnfitColumns {
-  private static final String NUMBER = "(no|nr|num|number|nummer|code|key|id|#)";
+  private static final String NUMBER = "(no|nr|nbr|num|number|nummer|code|key|id|#)";
   private static final String SUBJECT =
       "(pat|patient|patienten|subj|usubj|subject|participant|person|record|case|fall|chart|account|accession|encounter|sample|customer|nhs|insurance|serial|row)";
   private static final Pattern IDENTIFIER =
       Pattern.compile(
-          "(.* )?(id|mrn|ssn|uuid|guid|identifier)|id .*|(.* )?"
+          "(.* )?(mrn|ssn|uuid|guid)|id|identifier|(.* )?"
               + SUBJECT
               + " ?"
               + NUMBER
-              + "|unnamed \\d+|zip( ?code)?|post(al)? ?code|plz|(first|last|full|sur|patient)? ?name");
+              + "|unnamed \\d+|(first|last|full|sur|patient)? ?name");
+
+  /** Such a column is an identifier unless its values recur. */
+  private static final Pattern KEY =
+      Pattern.compile("(.* )?(id|identifier)|id .*|zip( ?code)?|post(al)? ?code|plz");
+
   private static final Pattern MAYBE_IDENTIFIER =
       Pattern.compile("(.* )?(" + NUMBER + "|[pes]id|ref|phone|telephone)|index|idx|" + SUBJECT);
   private static final Pattern DATE_NAME =
@@ -36,12 +41,15 @@ final class UnfitColumns {
               + "|(\\d\\d?\\.?[- ]?)?"
               + MONTH
               + "[- ]?(\\d\\d?, )?\\d{2,4})([T :]\\d.*)?|\\d\\d:[0-5]\\d(:\\d\\d)?"
-              + "|(19|20)\\d\\d(0[1-9]|1[0-2])[0-3]\\d(\\d{4}|\\d{6}|\\.0)?|[0-3]?\\d[0-3]\\d(19|20)\\d\\d");
+              + "|(19|20)\\d\\d(0[1-9]|1[0-2])[0-3]\\d(T?(\\d{4}|\\d{6})Z?|\\.0)?|[0-3]?\\d[0-3]\\d(19|20)\\d\\d");
   private static final Pattern WITH_UNIT =
       Pattern.compile("\\p{Sc} ?-?\\d[\\d.,]*|-?\\d[\\d.,]*\\h?[%°\\p{Sc}\\p{L}][\\p{L}/]{0,6}");
   private static final Pattern ZERO_PADDED = Pattern.compile("0\\d{3,}");
   private static final Pattern CAMEL_HUMP = Pattern.compile("(?<=\\p{Ll})(?=\\p{Lu})|(?=#)");
   private static final int SENTENCE_WORDS = 8;
+
+  /** Near the smallest float, which is 1e-38, differences lose their digits. */
+  private static final double MIN_SPAN = 1e-30;
 
   // The years 2000 to 2036, as a spreadsheet counts days.
   private static final int FIRST_SERIAL_DAY = 36_526;
@@ -55,16 +63,23 @@ final class UnfitColumns {
     if (!column.isNumber() && column.column().complete() && column.values().size() < 2) {
       return Optional.of(column.values().isEmpty() ? "it is empty" : "the same in every row");
     }
-    if (column.mostly(DATE.asMatchPredicate()) || (column.isNumber() && countsDays(column, name))) {
+    if (column.mostly(DATE.asMatchPredicate())
+        || (!column.isNumber() && !column.isCategory() && DATE_NAME.matcher(name).matches())
+        || (column.isNumber() && !CodeColumns.isNamedSo(column) && countsDays(column, name))) {
       return Optional.of("dates or times: derive an age or a duration from them");
     }
-    if (IDENTIFIER.matcher(name).matches() || (column.isNumber() && numbersRecords(column, name))) {
+    if (IDENTIFIER.matcher(name).matches()
+        || namesPeople(column, name)
+        || (KEY.matcher(name).matches() && column.keptValues().isEmpty())
+        || (column.holdsAmounts() && numbersRecords(column, name))) {
       return Optional.of("it seems to be an identifier, or to number the rows");
     }
-    if (column.isNumber()) {
-      return Optional.empty();
+    if (column.holdsAmounts()) {
+      return column.amounts().getMax() - column.amounts().getMin() < MIN_SPAN
+          ? Optional.of("its numbers are too small to compute with: save them in another unit")
+          : Optional.empty();
     }
-    if (!column.isCategory()) {
+    if (column.keptValues().isEmpty()) {
       return Optional.of(
           column.mostly(WITH_UNIT.asMatchPredicate())
               ? "numbers with a unit: save them without it"
@@ -74,6 +89,27 @@ final class UnfitColumns {
     return column.mostly(value -> value.split(" ", -1).length >= words)
         ? Optional.of("free text")
         : Optional.empty();
+  }
+
+  /** However often each of them recurs. A column "patient" may also say yes or no. */
+  private static boolean namesPeople(ColumnProfile column, String name) {
+    return RepeatedIds.PERSON.matcher(name).matches()
+        && column.values().size() > 2
+        && column.mostly(value -> value.chars().anyMatch(Character::isDigit));
+  }
+
+  /** Long numbers that are not round hardly ever meet by chance, but those of people do repeat. */
+  private static boolean repeatsLongNumbers(ColumnProfile column) {
+    double[] sorted = column.numbers().toArray();
+    int repeats = sorted.length - column.distinctNumbers();
+    // Of a float, the last digits are lost, so the spellings must say what is round.
+    return !CodeColumns.isNamedAsAmount(column)
+        && sorted[0] >= 0
+        && sorted[sorted.length / 4] >= 1e6
+        && sorted[sorted.length * 3 / 4] - sorted[sorted.length / 4] > 100.0 * sorted.length
+        && repeats >= Math.max(TableExamples.LEAST_ROWS, sorted.length / 20)
+        && column.distinctNumbers() >= sorted.length / 10
+        && column.mostly(value -> !value.endsWith("0"));
   }
 
   private static boolean countsDays(ColumnProfile column, String name) {
@@ -105,6 +141,7 @@ final class UnfitColumns {
     boolean oneLength =
         all.getMin() >= 100_000 && (int) Math.log10(all.getMin()) == (int) Math.log10(all.getMax());
     return column.mostly(ZERO_PADDED.asMatchPredicate())
+        || repeatsLongNumbers(column)
         || (MAYBE_IDENTIFIER.matcher(name).matches() && (unique || all.getMin() >= 1_000))
         || (unique
             && (counts
