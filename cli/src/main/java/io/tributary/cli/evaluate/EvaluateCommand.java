@@ -8,11 +8,15 @@ import io.tributary.cli.options.TableOptions;
 import io.tributary.cli.predict.AskedModel;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
+import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.Table;
+import io.tributary.client.data.TableReading;
 import io.tributary.client.scoring.FittedScores;
+import io.tributary.client.scoring.Subgroups;
 import io.tributary.client.scoring.TestAdvice;
 import io.tributary.client.scoring.TestScores;
+import io.tributary.client.sources.ImageCorpus;
 import io.tributary.client.sources.JobCorpus;
 import io.tributary.client.train.internal.data.Datasets;
 import io.tributary.client.train.internal.data.RowData;
@@ -47,12 +51,13 @@ import picocli.CommandLine.Option;
     name = "evaluate",
     description = {
       "Evaluate a model and its base model on your own data.",
-      "It prints the task's usual scores with 95%% confidence intervals, a classifier's confusion matrix, and a few answers of a chat model. All of the data is scored, so name data that the model was not trained on. See docs/how-to/evaluating.md."
+      "It prints the task's usual scores with 95%% confidence intervals, a classifier's confusion matrix, calibration and thresholds, and a few answers of a chat model. All of the data is scored, so name data that the model was not trained on. See docs/how-to/evaluating.md."
     },
     footer = {
       "",
       "Examples:",
       "  tributary evaluate --model run --data test.csv",
+      "  tributary evaluate --model run --data test.csv --subgroups sex",
       "  tributary evaluate --model run --data mails.csv --text body --label kind",
       "  tributary evaluate --model run --data chats.jsonl --output json"
     })
@@ -97,6 +102,13 @@ final class EvaluateCommand extends Verb {
       description =
           "The model that the job's model.initial-weights names. It is used as the baseline. In a coordinator's home it is found without this.")
   private @Nullable Path initialWeights;
+
+  @Option(
+      names = "--subgroups",
+      paramLabel = "COLUMN",
+      description =
+          "Also score each value of this column by itself, such as each sex or site. The model need not read the column.")
+  private @Nullable String subgroupColumn;
 
   @Mixin private TableOptions tables;
   @Mixin private Output output;
@@ -153,7 +165,7 @@ final class EvaluateCommand extends Verb {
         AnalysisState.in(new ModelDirectory(model)).orElseThrow().header().plan().rules();
     Table table = tables.read(data);
     LiveLine.show(shown);
-    return FittedScores.of(fitted, rules.outcome(), table, this::warn, progress);
+    return FittedScores.of(fitted, rules.outcome(), table, subgroupColumn, this::warn, progress);
   }
 
   private TestScores onRows(AskedModel asked, TableConfig table) throws IOException {
@@ -162,11 +174,19 @@ final class EvaluateCommand extends Verb {
       warn(
           "columns with scale: site are scaled by this data's own mean and deviation, as at a new site");
     }
-    return score(
-        asked,
-        origin,
-        RowData.testSet(
-            new SiteData(tables.read(data), null), table, "--data " + data, this::warn));
+    Table rows = tables.read(data);
+    SiteData read = new SiteData(rows, null);
+    ScoringSet records = RowData.testSet(read, table, "--data " + data, this::warn);
+    Subgroups subgroups = null;
+    if (subgroupColumn != null) {
+      int[] usable = new TableReading(rows, read.rows(), table).understood().usable();
+      subgroups =
+          Subgroups.of(
+              subgroupColumn,
+              ScoringSet.singly(IntStream.of(usable)),
+              Subgroups.cells(rows, subgroupColumn));
+    }
+    return score(asked, origin, records, subgroups);
   }
 
   private TestScores onTexts(AskedModel asked) throws IOException {
@@ -180,14 +200,33 @@ final class EvaluateCommand extends Verb {
     JobSpec job = origin.textJob();
     Path tokenizer = model.resolve(ModelDirectory.TOKENIZER_FILE);
     LiveLine.show("reading " + data.getFileName());
+    DataSource source =
+        images ? tables.stated().images(data, label) : tables.texts(data, text, label);
+    Path ownTokenizer = job.model().base() == null && Files.exists(tokenizer) ? tokenizer : null;
+    JobCorpus.InSubgroups grouped =
+        subgroupColumn == null || images
+            ? null
+            : JobCorpus.read(job, source, subgroupColumn, ownTokenizer, this::warn);
     SiteData read =
-        JobCorpus.read(
-            job,
-            images ? tables.stated().images(data, label) : tables.texts(data, text, label),
-            job.model().base() == null && Files.exists(tokenizer) ? tokenizer : null,
-            this::warn);
+        grouped != null ? grouped.data() : JobCorpus.read(job, source, ownTokenizer, this::warn);
     ScoringSet texts = Datasets.of(job, read).testSet(data.toString(), this::warn);
-    TestScores scores = score(asked, origin, texts);
+    Subgroups subgroups = null;
+    if (subgroupColumn != null) {
+      Usage.require(
+          !(texts instanceof ScoringSet.OfSequences sequences && sequences.running()),
+          "%s has too few texts for --subgroups: leave it out".formatted(data));
+      subgroups =
+          Subgroups.of(
+              subgroupColumn,
+              texts.records(),
+              grouped != null
+                  ? grouped.subgroups()::get
+                  : Subgroups.cells(
+                      new ImageCorpus(source, job.data()).parts(null).values(),
+                      subgroupColumn,
+                      read.images().orElseThrow()::file));
+    }
+    TestScores scores = score(asked, origin, texts, subgroups);
     if (read.conversations().isPresent()) {
       samples.addAll(
           SampleAnswers.of(
@@ -201,7 +240,8 @@ final class EvaluateCommand extends Verb {
     return scores;
   }
 
-  private TestScores score(AskedModel asked, ModelOrigin origin, ScoringSet records)
+  private TestScores score(
+      AskedModel asked, ModelOrigin origin, ScoringSet records, @Nullable Subgroups subgroups)
       throws IOException {
     float[] first = origin.firstWeights();
     if (first == null) {
@@ -216,17 +256,24 @@ final class EvaluateCommand extends Verb {
     try (TrainingEngine engine =
         new TrainingEngine(
             ThreadsVariable.read().orElse(Runtime.getRuntime().availableProcessors()), 1)) {
-      return new TestScores(
-          records.score(engine, asked.weights().get(), progress.of("model")),
-          asked.threshold(),
-          first == null
-              ? null
-              : new TestScores.Base(
-                  origin.base(),
-                  records.score(engine, first, progress.of("base")).at(origin.firstThreshold())),
-          records.unit(),
-          asked.classes(),
-          progress);
+      TestScores scores =
+          new TestScores(
+              records.score(engine, asked.weights().get(), progress.of("model")),
+              asked.threshold(),
+              first == null
+                  ? null
+                  : new TestScores.Base(
+                      origin.base(),
+                      records
+                          .score(engine, first, progress.of("base"))
+                          .at(origin.firstThreshold())),
+              records.unit(),
+              asked.classes(),
+              progress);
+      if (subgroups != null) {
+        scores.addSubgroups(subgroups, progress);
+      }
+      return scores;
     }
   }
 }

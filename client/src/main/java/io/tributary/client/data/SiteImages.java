@@ -102,6 +102,11 @@ public final class SiteImages {
     return images.get(image).label();
   }
 
+  /** The file that an image is in. */
+  public Path file(int image) {
+    return images.get(image).file();
+  }
+
   /** A digest that is equal for the same frame of equal files. */
   public long identity(int image) {
     return images.get(image).identity();

@@ -148,7 +148,7 @@ public final class TextCorpus {
    * @return the texts of each part, by its name without an ending
    */
   public SortedMap<String, TextDataset> read(String siteColumn) {
-    return readParts(parts(), siteColumn, null, List.of());
+    return readParts(parts(), siteColumn, SiteColumn.OPTION, null, List.of());
   }
 
   /**
@@ -162,8 +162,20 @@ public final class TextCorpus {
     return readParts(
         isByLabel(classes) ? List.of(root) : parts(),
         siteColumn,
+        SiteColumn.OPTION,
         label == null ? TextColumns.LABEL : label,
         classes);
+  }
+
+  /**
+   * Reads the texts of each value of a column, which may be empty.
+   *
+   * @param label the column of their labels; null if they need none
+   * @param classes all labels that may occur; empty for any
+   */
+  public SortedMap<String, TextDataset> readSubgroups(
+      String column, String label, List<String> classes) {
+    return readParts(parts(), column, SiteColumn.SUBGROUPS, label, classes);
   }
 
   /** The source of each part that has columns, with the usual label unless one is named. */
@@ -174,7 +186,7 @@ public final class TextCorpus {
   }
 
   private SortedMap<String, TextDataset> readParts(
-      List<Path> parts, String siteColumn, String label, List<String> classes) {
+      List<Path> parts, String siteColumn, String option, String label, List<String> classes) {
     boolean columns = hasColumns();
     if (!columns && (stated.text() != null || stated.label() != null)) {
       throw usage(
@@ -197,9 +209,9 @@ public final class TextCorpus {
       if (!source.format().hasColumns() && (siteColumn != null || stated.person() != null)) {
         throw usage(
             "%s is for CSV and JSON Lines, but %s is plain text: leave it out"
-                .formatted(siteColumn != null ? SiteColumn.OPTION : "data.person", part));
+                .formatted(siteColumn != null ? option : "data.person", part));
       }
-      SiteColumn sites = siteColumn == null ? null : new SiteColumn(siteColumn);
+      SiteColumn sites = siteColumn == null ? null : new SiteColumn(siteColumn, option);
       DataReading reading = DataReader.read(source, limits, sites);
       TextDataset texts = reading.sound();
       warnings.addAll(reading.problems());

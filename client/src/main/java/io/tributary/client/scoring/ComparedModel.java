@@ -34,7 +34,7 @@ public record ComparedModel(
           "the federated model's validation loss is no number, so it cannot be compared: lower local.learning-rate");
     }
     return new ComparedModel(
-        examples, scored.records().size(), byMetric(scored, scored::score), Map.of());
+        examples, scored.records().size(), byMetric(scored.compared(), scored::score), Map.of());
   }
 
   /**
@@ -43,16 +43,23 @@ public record ComparedModel(
    */
   public static ComparedModel baseline(
       long examples, List<ScoredRecords> models, ScoredRecords federated) {
+    return baseline(examples, models, federated, federated.compared());
+  }
+
+  /** The same on a part of the records, by those scores of the whole that the part can tell. */
+  public static ComparedModel baseline(
+      long examples, List<ScoredRecords> models, ScoredRecords federated, List<Metric> ofWhole) {
     if (models.isEmpty() || !models.get(0).isFinite()) {
       return new ComparedModel(examples, federated.records().size(), Map.of(), Map.of());
     }
     ScoredRecords scored = models.get(0);
+    List<Metric> metrics = ofWhole.stream().filter(federated::canCompare).toList();
     return new ComparedModel(
         examples,
         scored.records().size(),
-        byMetric(scored, scored::score),
+        byMetric(metrics, scored::score),
         byMetric(
-            scored,
+            metrics,
             metric ->
                 models.stream()
                     .filter(ScoredRecords::isFinite)
@@ -76,9 +83,9 @@ public record ComparedModel(
     return new Difference(chosen.metric(), new Estimate(value, both), p, chosen.negligible());
   }
 
-  private static <T> Map<Metric, T> byMetric(ScoredRecords scored, Function<Metric, T> value) {
+  private static <T> Map<Metric, T> byMetric(List<Metric> metrics, Function<Metric, T> value) {
     Map<Metric, T> all = new LinkedHashMap<>();
-    Metric.compared(scored.objective()).forEach(metric -> all.put(metric, value.apply(metric)));
+    metrics.forEach(metric -> all.put(metric, value.apply(metric)));
     return all;
   }
 

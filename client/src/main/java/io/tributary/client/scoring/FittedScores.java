@@ -17,6 +17,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Scores boosted trees and regressions. They have no first weights, so their base is the best
@@ -34,11 +35,23 @@ public final class FittedScores {
       Table table,
       Consumer<String> warnings,
       ScoringProgress progress) {
+    return of(model, outcome, table, null, warnings, progress);
+  }
+
+  /** The same, also by the subgroups of a column unless that is null. */
+  public static TestScores of(
+      FittedModel model,
+      AnalysisRules.Variable outcome,
+      Table table,
+      @Nullable String subgroupColumn,
+      Consumer<String> warnings,
+      ScoringProgress progress) {
     Consumer<DataProblem> problems =
         problem -> warnings.accept(OneLine.of(problem.toString(), Integer.MAX_VALUE));
     List<double[]> columns = TableColumns.toPredict(table, model.inputs(), problems);
     double[] outcomes = TableColumns.outcomes(table, outcome, problems);
     List<String> classes = model.classes();
+    List<int[]> rows = new ArrayList<>();
     List<Double> labels = new ArrayList<>();
     List<List<ScoredExample>> scored = new ArrayList<>();
     for (int row = 0; row < outcomes.length; row++) {
@@ -51,6 +64,7 @@ public final class FittedScores {
             "%s is %s in row %d but must be one of %s"
                 .formatted(outcome.name(), label, row + 1, classes));
         labels.add(label);
+        rows.add(new int[] {row});
         scored.add(scored(label, answer));
       }
       progress.at("scoring row", row + 1L, outcomes.length);
@@ -69,16 +83,25 @@ public final class FittedScores {
                     c -> (double) Collections.frequency(labels, (double) c) / labels.size())
                 .toArray();
     Objective objective = classes.isEmpty() ? Objective.REGRESSION : Objective.CLASSIFICATION;
-    return new TestScores(
-        new ScoredRecords(objective, scored),
-        new TestScores.Base(
-            "one answer for all rows: their "
-                + (classes.isEmpty() ? "mean" : "shares of the classes"),
-            new ScoredRecords(
-                objective, labels.stream().map(label -> scored(label, constant)).toList())),
-        "rows",
-        classes,
-        progress);
+    Subgroups subgroups =
+        subgroupColumn == null
+            ? null
+            : Subgroups.of(subgroupColumn, rows, Subgroups.cells(table, subgroupColumn));
+    TestScores scores =
+        new TestScores(
+            new ScoredRecords(objective, scored),
+            new TestScores.Base(
+                "one answer for all rows: their "
+                    + (classes.isEmpty() ? "mean" : "shares of the classes"),
+                new ScoredRecords(
+                    objective, labels.stream().map(label -> scored(label, constant)).toList())),
+            "rows",
+            classes,
+            progress);
+    if (subgroups != null) {
+      scores.addSubgroups(subgroups, progress);
+    }
+    return scores;
   }
 
   private static List<ScoredExample> scored(double label, double[] answer) {

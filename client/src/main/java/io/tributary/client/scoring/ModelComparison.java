@@ -78,7 +78,7 @@ public record ModelComparison(
         ? List.of(table(title, models()), prose())
         : List.of(
             table(title, models()),
-            table(
+            onTest.table(
                 "On the %d %s of the test set".formatted(onTest.records, onTest.unit),
                 onTest.models()),
             prose());
@@ -89,7 +89,8 @@ public record ModelComparison(
     List<Sheet.Section> sections = new ArrayList<>();
     federated.scores().keySet().forEach(metric -> sections.add(plot(metric, "validation " + unit)));
     if (onTest != null) {
-      federated
+      onTest
+          .federated
           .scores()
           .keySet()
           .forEach(metric -> sections.add(onTest.plot(metric, onTest.unit + " of the test set")));
@@ -125,7 +126,7 @@ public record ModelComparison(
                         model.examples() == null ? "" : model.examples(),
                         metric.toString(),
                         score == null
-                            ? "diverged"
+                            ? model.scores().isEmpty() ? "diverged" : "too few cases"
                             : new Sheet.Figure(
                                 score.value(), String.format(Locale.ROOT, "%.4f", score.value()))));
             row.addAll(
@@ -203,7 +204,7 @@ public record ModelComparison(
             .formatted(
                 records, unit, pooled == null ? " of this site" : ", which no run trained on"));
     if (onTest != null) {
-      for (Metric metric : federated.scores().keySet()) {
+      for (Metric metric : onTest.federated.scores().keySet()) {
         lines.add(
             sentence(
                 metric, Objects.requireNonNull(onTest.pooled), "pooled training on the test set"));

@@ -1,10 +1,13 @@
 package io.tributary.client.scoring;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.Scores;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.scores.ClassCounts;
+import io.tributary.common.scores.Interval;
+import io.tributary.common.scores.RareClass;
 import io.tributary.common.tags.TagSet;
 import io.tributary.common.tags.ThresholdCounts;
 import io.tributary.training.scoring.Bootstrap;
@@ -21,6 +24,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -45,6 +49,9 @@ public final class TestScores {
   private final Map<Metric, Estimate> scores;
   private final Map<Metric, Estimate> baseScores;
   private final List<Difference> differences;
+  private final List<OfClass> byClass;
+  private final @Nullable ProbabilityReport report;
+  private @Nullable SubgroupScores subgroups;
 
   /** Computes all intervals. The classes are those of the model's head, if it has any. */
   public TestScores(
@@ -89,9 +96,14 @@ public final class TestScores {
     this.differences =
         base == null
             ? List.of()
-            : Metric.compared(model.objective()).stream()
-                .map(metric -> model.minus(base.scored, metric))
-                .toList();
+            : model.compared().stream().map(metric -> model.minus(base.scored, metric)).toList();
+    this.byClass = byClass(model);
+    this.report = ProbabilityReport.of(model, types);
+  }
+
+  /** Adds the model's scores in each subgroup. */
+  public void addSubgroups(Subgroups of, ScoringProgress progress) {
+    subgroups = new SubgroupScores(of, model, types, progress);
   }
 
   /** Its JSON. */
@@ -111,7 +123,13 @@ public final class TestScores {
     if (model.objective() == Objective.MULTI_LABEL) {
       json.put("threshold", threshold.orElse(ThresholdCounts.UNFITTED));
     }
-    json.putAll(fields(model, scores));
+    json.putAll(fields(model, byClass, scores));
+    if (report != null) {
+      report.putInto(json);
+    }
+    if (subgroups != null) {
+      json.put("subgroups", subgroups.fields());
+    }
     if (classifies()) {
       json.put(
           "constant",
@@ -127,7 +145,7 @@ public final class TestScores {
       json.put("constant", Map.of(Metric.RMSE.key(), rmseOfMean()));
     }
     if (base != null) {
-      Map<String, Object> ofBase = fields(base.scored, baseScores);
+      Map<String, Object> ofBase = fields(base.scored, byClass(base.scored), baseScores);
       ofBase.put("description", base.description);
       json.put("base", ofBase);
       json.put("difference", Difference.fields(differences));
@@ -135,11 +153,12 @@ public final class TestScores {
     return json;
   }
 
-  private Map<String, Object> fields(ScoredRecords scored, Map<Metric, Estimate> estimates) {
+  private Map<String, Object> fields(
+      ScoredRecords scored, List<OfClass> classes, Map<Metric, Estimate> estimates) {
     Map<String, Object> json = new LinkedHashMap<>();
     estimates.forEach((metric, estimate) -> estimate.putInto(json, metric.key()));
     if (!types.isEmpty()) {
-      json.put("byClass", byClass(scored));
+      json.put("byClass", classes);
     }
     if (classifies()) {
       json.put("confusionMatrix", scored.confusionMatrix(types.size()));
@@ -155,21 +174,33 @@ public final class TestScores {
     return model.examples().mapToLong(ScoredExample::targets).sum();
   }
 
-  private List<Scores.OfClass> byClass(ScoredRecords scored) {
-    List<Scores.OfClass> all = new ArrayList<>();
+  /** As {@link Scores.OfClass}, with the average precision. */
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  private record OfClass(
+      String name,
+      long support,
+      double f1,
+      double precision,
+      double recall,
+      @Nullable Double auc,
+      @Nullable Double averagePrecision) {}
+
+  private List<OfClass> byClass(ScoredRecords scored) {
+    List<OfClass> all = new ArrayList<>();
     List<TypeCounts> counts = scored.counts(types.size());
-    Map<String, Double> aucs = scored.aucByLabel(types);
+    Map<Metric, Map<String, Double>> ranked = scored.rankingScores(types);
     for (int i = 0; i < counts.size(); i++) {
       TypeCounts type = counts.get(i);
       if (type.occurs()) {
         all.add(
-            new Scores.OfClass(
+            new OfClass(
                 types.get(i),
                 type.expected(),
                 type.f1(),
                 type.precision(),
                 type.recall(),
-                aucs.get(types.get(i))));
+                ranked.getOrDefault(Metric.AUC, Map.of()).get(types.get(i)),
+                ranked.getOrDefault(Metric.AVERAGE_PRECISION, Map.of()).get(types.get(i))));
       }
     }
     return all;
@@ -186,14 +217,14 @@ public final class TestScores {
   /** The loss of always answering the shares of the classes, which is their entropy. */
   private double lossOfShares() {
     double all = (double) predictions();
-    return byClass(model).stream()
+    return byClass.stream()
         .filter(each -> each.support() > 0)
         .mapToDouble(each -> each.support() / all * Math.log(all / each.support()))
         .sum();
   }
 
-  private Scores.OfClass majority() {
-    return Collections.max(byClass(model), Comparator.comparingLong(Scores.OfClass::support));
+  private OfClass majority() {
+    return Collections.max(byClass, Comparator.comparingLong(OfClass::support));
   }
 
   private double majorityAccuracy() {
@@ -214,6 +245,23 @@ public final class TestScores {
       return "within chance of that";
     }
     return model.score(Metric.ACCURACY).value() > majorityAccuracy() ? "better" : "worse";
+  }
+
+  private String againstChance(Estimate auc) {
+    long fewest =
+        byClass.stream().mapToLong(OfClass::support).filter(size -> size > 0).min().orElseThrow();
+    // Resampling a few cases gives too narrow an interval, so this takes the widest that an AUC
+    // has.
+    Interval interval =
+        fewest < RareClass.MIN_CASES || auc.interval() == null
+            ? Interval.wilson(auc.value(), (double) fewest)
+            : auc.interval();
+    return "By its AUC of %s, the model is %s. Accuracy says little here, because %s of the examples are %s."
+        .formatted(
+            Scores.shown(auc.value(), null),
+            RareClass.verdict(auc.value(), interval),
+            String.format(Locale.ROOT, "%.1f%%", 100 * majorityAccuracy()),
+            majority().name());
   }
 
   private double rmseOfMean() {
@@ -247,12 +295,13 @@ public final class TestScores {
       sections.add(confusions());
     }
     if (!types.isEmpty()) {
-      int shown = !classifies() && scores.containsKey(Metric.AUC) ? 6 : 5;
+      int shown = scores.containsKey(Metric.AUC) && !(classifies() && types.size() == 2) ? 7 : 5;
       sections.add(
           new Sheet.Table(
               "By class",
-              List.of("class", "support", "precision", "recall", "F1", "AUC").subList(0, shown),
-              byClass(model).stream()
+              List.of("class", "support", "precision", "recall", "F1", "AUC", "average precision")
+                  .subList(0, shown),
+              byClass.stream()
                   .map(
                       each ->
                           Sheet.row(
@@ -261,9 +310,16 @@ public final class TestScores {
                                   Scores.shown(each.precision(), null),
                                   Scores.shown(each.recall(), null),
                                   Scores.shown(each.f1(), null),
-                                  Scores.shown(each.auc(), null))
+                                  Scores.shown(each.auc(), null),
+                                  Scores.shown(each.averagePrecision(), null))
                               .subList(0, shown))
                   .toList()));
+    }
+    if (report != null) {
+      sections.addAll(report.sections());
+    }
+    if (subgroups != null) {
+      sections.addAll(subgroups.sections(unit));
     }
     return new Sheet(sections).terminal();
   }
@@ -279,6 +335,10 @@ public final class TestScores {
 
   private List<String> remarks() {
     List<String> lines = new ArrayList<>();
+    Estimate auc = scores.get(Metric.AUC);
+    if (auc != null && model.hasRareClass()) {
+      lines.add(againstChance(auc));
+    }
     if (base != null) {
       lines.add("The base is " + base.description + ".");
     }
@@ -288,15 +348,20 @@ public final class TestScores {
     switch (model.objective()) {
       case CLASSIFICATION -> {
         lines.add(
-            "Always answering %s has an accuracy of %s. The model is %s (p %s)."
+            "Always answering %s has an accuracy of %s. %s is %s (p %s)."
                 .formatted(
                     majority().name(),
                     Scores.shown(majorityAccuracy(), null),
+                    model.hasRareClass() ? "The model's accuracy" : "The model",
                     againstMajority(),
                     majorityP() < 0.001 ? "< 0.001" : "= " + Scores.shown(majorityP(), null)));
         lines.add(
             "Always answering this data's shares of the classes has a loss of %s."
                 .formatted(Scores.shown(lossOfShares(), null)));
+        if (report != null && types.size() > 2) {
+          lines.add(
+              "AUC and average precision are means of each class against the rest. The Brier score is the sum over the classes.");
+        }
         lines.add(
             "F1, precision and recall are "
                 + (types.size() == 2
@@ -330,7 +395,8 @@ public final class TestScores {
         if (scores.containsKey(Metric.AUC)) {
           lines.add(
               "AUC is the mean over %d of the %d labels. A label has none if all examples have it, or none."
-                  .formatted(model.aucByLabel(types).size(), types.size()));
+                  .formatted(
+                      byClass.stream().filter(each -> each.auc() != null).count(), types.size()));
         }
       }
       case REGRESSION ->

@@ -4,12 +4,15 @@ import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.SiteImages;
+import io.tributary.client.data.TextColumns;
 import io.tributary.client.data.TextCorpus;
 import io.tributary.client.data.TextDataset;
 import io.tributary.client.data.TextDatasets;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.function.Consumer;
@@ -31,7 +34,36 @@ public final class JobCorpus {
           SiteImages.concat(new ImageCorpus(source, job.data()).read(null, warnings).values()));
     }
     TextCorpus corpus = new TextCorpus(source);
-    SortedMap<String, TextDataset> parts = texts(job, corpus, null);
+    return joined(job, corpus, texts(job, corpus, null), tokenizer, warnings);
+  }
+
+  /** A test set, and the subgroup of each of its texts. */
+  public record InSubgroups(SiteData data, List<String> subgroups) {}
+
+  /** The same for texts with a column of subgroups. Those of one subgroup follow each other. */
+  public static InSubgroups read(
+      JobSpec job,
+      DataSource source,
+      String column,
+      @Nullable Path tokenizer,
+      Consumer<String> warnings) {
+    TextCorpus corpus = new TextCorpus(source);
+    String label = job.data().label() == null ? TextColumns.LABEL : job.data().label().name();
+    SortedMap<String, TextDataset> parts =
+        job.model().textConfig().head().languageModel()
+            ? corpus.readSubgroups(column, null, List.of())
+            : corpus.readSubgroups(column, label, wholeLabels(job));
+    List<String> subgroups = new ArrayList<>();
+    parts.forEach((name, texts) -> subgroups.addAll(Collections.nCopies(texts.textCount(), name)));
+    return new InSubgroups(joined(job, corpus, parts, tokenizer, warnings), subgroups);
+  }
+
+  private static SiteData joined(
+      JobSpec job,
+      TextCorpus corpus,
+      SortedMap<String, TextDataset> parts,
+      @Nullable Path tokenizer,
+      Consumer<String> warnings) {
     if (job.model().base() != null
         && job.model().head().pairs() == null
         && !job.model().head().perToken()

@@ -204,6 +204,18 @@ public record AnswerSums(
 
   /** The same at a fitted threshold, or with null at a half. */
   public Scores scores(JobSpec job, long examples, Double threshold) {
+    Scores scores = scoresAt(job, examples, threshold);
+    return byThreshold.isEmpty()
+        ? scores
+        : Kinds.with(
+            scores,
+            "thresholds",
+            new ThresholdCounts(byThreshold)
+                .ranking(examples * job.data().classes().size())
+                .thresholds());
+  }
+
+  private Scores scoresAt(JobSpec job, long examples, Double threshold) {
     if (threshold == null || byThreshold.isEmpty()) {
       return scores(job, examples);
     }
@@ -310,6 +322,10 @@ public record AnswerSums(
         of.accuracyInterval(),
         of.aucInterval(),
         of.majorityP(),
-        of.calibration());
+        of.calibration(),
+        null,
+        of.brier(),
+        of.averagePrecision(),
+        of.thresholds());
   }
 }

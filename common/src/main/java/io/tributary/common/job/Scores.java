@@ -3,6 +3,8 @@ package io.tributary.common.job;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.scores.Calibration;
 import io.tributary.common.scores.Interval;
+import io.tributary.common.scores.RareClass;
+import io.tributary.common.scores.Threshold;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -34,6 +36,11 @@ import java.util.stream.Collectors;
  * @param calibration absent in the scores of a single site
  * @param threshold of several labels: the fitted probability above which a label is answered;
  *     absent for a half that was not fitted
+ * @param brier the mean squared error of the probability of the second class; of more than two
+ *     classes the sum over them
+ * @param averagePrecision of the second class; of more than two the mean of each against the rest.
+ *     Like the Brier score, it is absent if the sites' counts do not tell it
+ * @param thresholds ascending; absent in the scores of a single site
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record Scores(
@@ -58,7 +65,10 @@ public record Scores(
     Interval aucInterval,
     Double majorityP,
     Calibration calibration,
-    Double threshold) {
+    Double threshold,
+    Double brier,
+    Double averagePrecision,
+    List<Threshold> thresholds) {
   private static final double SIGNIFICANCE = 0.05;
   private static final int SHOWN_CLASSES = 10;
 
@@ -77,6 +87,58 @@ public record Scores(
     public OfClass(String name, long support, double f1, double precision, double recall) {
       this(name, support, f1, precision, recall, null);
     }
+  }
+
+  /** Without Brier score, average precision and thresholds. */
+  public Scores(
+      long examples,
+      Double accuracy,
+      Double balancedAccuracy,
+      Double macroF1,
+      Double auc,
+      String majority,
+      Double majorityAccuracy,
+      String onlyAnswer,
+      Double rmse,
+      Double r2,
+      Double meanRmse,
+      Double pearson,
+      Double f1,
+      Double precision,
+      Double recall,
+      Long entities,
+      List<OfClass> byClass,
+      Interval accuracyInterval,
+      Interval aucInterval,
+      Double majorityP,
+      Calibration calibration,
+      Double threshold) {
+    this(
+        examples,
+        accuracy,
+        balancedAccuracy,
+        macroF1,
+        auc,
+        majority,
+        majorityAccuracy,
+        onlyAnswer,
+        rmse,
+        r2,
+        meanRmse,
+        pearson,
+        f1,
+        precision,
+        recall,
+        entities,
+        byClass,
+        accuracyInterval,
+        aucInterval,
+        majorityP,
+        calibration,
+        threshold,
+        null,
+        null,
+        null);
   }
 
   /** Without a fitted threshold. */
@@ -261,6 +323,21 @@ public record Scores(
             : majorityP < 0.001 ? ", p < 0.001" : ", p = " + shown(majorityP));
   }
 
+  /**
+   * Whether the model has learned anything, in words; null without classes. With a rare class it is
+   * judged by its AUC, and otherwise {@link #againstMajority}.
+   */
+  public String verdict() {
+    String byAccuracy = againstMajority();
+    if (byAccuracy == null || !RareClass.beside(majorityAccuracy)) {
+      return byAccuracy;
+    }
+    if (auc != null && aucInterval != null) {
+      return RareClass.verdict(auc, aucInterval) + " by its AUC";
+    }
+    return byAccuracy.startsWith("better") ? byAccuracy : "not judged without an AUC";
+  }
+
   private String aucByLabel() {
     return byClass == null || byClass.size() > SHOWN_AUCS
         ? ""
@@ -307,6 +384,19 @@ public record Scores(
     }
     if (majority == null) {
       return "accuracy " + shown(accuracy) + " on " + examples + " tokens";
+    }
+    if (RareClass.beside(majorityAccuracy)) {
+      return "%s on %s examples with a rare class: AUC %s, average precision %s; accuracy %s where the majority has %s, balanced accuracy %s, macro-F1 %s%s"
+          .formatted(
+              verdict(),
+              examples,
+              shown(auc, aucInterval),
+              shown(averagePrecision),
+              shown(accuracy, accuracyInterval),
+              shown(majorityAccuracy),
+              shown(balancedAccuracy),
+              shown(macroF1),
+              onlyAnswer == null ? "" : "; predicts " + onlyAnswer + " for all");
     }
     return "%s: %s; accuracy %s, balanced accuracy %s, macro-F1 %s, AUC %s"
         .formatted(

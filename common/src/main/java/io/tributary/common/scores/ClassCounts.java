@@ -5,7 +5,7 @@ import java.util.DoubleSummaryStatistics;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.apache.commons.math3.special.Beta;
-import org.jspecify.annotations.Nullable;
+import org.apache.commons.math3.special.Erf;
 
 /**
  * A classifier's answers, laid out as in {@code AnswerSums}. With ranks, the steps of probability
@@ -58,11 +58,23 @@ public record ClassCounts(List<Long> counts, List<Long> ranks) {
                     0.5, (double) Math.max(one, other), Math.min(one, other) + 1.0));
   }
 
+  /** The two-sided test of a difference that is normal with this standard error. */
+  public static double normalP(double difference, double error) {
+    return difference == 0 ? 1 : Erf.erfc(Math.abs(difference) / error / Math.sqrt(2));
+  }
+
   /** What follows for so many examples of these classes. */
   public ClassScores scores(List<String> names, long examples) {
+    return scores(names, examples, 1);
+  }
+
+  /** The same, with no calibration group or count at a threshold below the least cell. */
+  public ClassScores scores(List<String> names, long examples, int leastCell) {
     int classes = names.size();
     DoubleSummaryStatistics recall = new DoubleSummaryStatistics();
     List<RankHistogram.Auc> auc = new ArrayList<>();
+    List<Ranking> rankings = new ArrayList<>();
+    List<Ranking.Bin> allBins = new ArrayList<>();
     double f1 = 0;
     int occurring = 0;
     int frequent = 0;
@@ -78,13 +90,19 @@ public record ClassCounts(List<Long> counts, List<Long> ranks) {
         recall.accept(right / own);
         f1 += 2 * right / (own + answered);
       }
+      List<Ranking.Bin> bins = c >= firstRanked(classes) ? bins(c, classes) : List.of();
+      allBins.addAll(bins);
       if (c >= firstRanked(classes) && own > 0 && own < examples) {
         auc.add(ranked(c, classes).auc(c, classes));
+        rankings.add(Ranking.of(bins));
       }
     }
     long allRight = IntStream.range(0, classes).mapToLong(c -> counts.get(3 * c + 2)).sum();
     long bothRight = counts.get(3 * frequent + 2); // the model, and who always answers that class
     double accuracy = (double) allRight / examples;
+    Ranking pooled = Ranking.of(allBins);
+    Calibration calibration = pooled.calibration(names, true, true, leastCell);
+    Double brier = pooled.brier();
     return new ClassScores(
         examples,
         accuracy,
@@ -97,20 +115,26 @@ public record ClassCounts(List<Long> counts, List<Long> ranks) {
         Interval.wilson(accuracy, (double) examples),
         RankHistogram.Auc.meanInterval(auc),
         mcNemarP(allRight - bothRight, counts.get(3 * frequent) - bothRight),
-        calibration(names, examples));
+        calibration,
+        brier == null ? null : brier * (classes - firstRanked(classes)),
+        Ranking.averagePrecision(rankings),
+        calibration == null ? null : ThresholdTable.of(pooled, calibration.groups(), leastCell));
   }
 
-  private @Nullable Calibration calibration(List<String> names, long examples) {
-    int classes = names.size();
-    Calibration.Counter counter = new Calibration.Counter(names, examples);
-    new RankHistogram(ranks).addTo(counter, classes);
-    for (int c = firstRanked(classes); ranks.isEmpty() && c < classes; c++) {
-      for (int step = 0; step < STEPS; step++) {
-        int at = histogram(classes, c) + step;
-        counter.add((step + 0.5) / STEPS, counts.get(at), counts.get(at + STEPS));
-      }
-    }
-    return counter.calibration();
+  private List<Ranking.Bin> bins(int c, int classes) {
+    int at = histogram(classes, c);
+    return ranks.isEmpty()
+        ? IntStream.range(0, STEPS)
+            .mapToObj(
+                step ->
+                    new Ranking.Bin(
+                        Ranking.logit((double) step / STEPS),
+                        Ranking.logit((step + 1.0) / STEPS),
+                        false,
+                        counts.get(at + step),
+                        counts.get(at + STEPS + step)))
+            .toList()
+        : new RankHistogram(ranks).binsOf(c, classes);
   }
 
   private RankHistogram ranked(int c, int classes) {

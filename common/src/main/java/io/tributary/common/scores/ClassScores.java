@@ -1,5 +1,6 @@
 package io.tributary.common.scores;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The components of {@code Scores} that a classifier has, with the same names and meanings. */
@@ -15,4 +16,7 @@ public record ClassScores(
     Interval accuracyInterval,
     @Nullable Interval aucInterval,
     double majorityP,
-    @Nullable Calibration calibration) {}
+    @Nullable Calibration calibration,
+    @Nullable Double brier,
+    @Nullable Double averagePrecision,
+    @Nullable List<Threshold> thresholds) {}

@@ -35,7 +35,7 @@ public final class DenseCounts {
     for (int c = ClassCounts.firstRanked(classes); c < classes; c++) {
       int fine =
           RankHistogram.binOf(
-              RankHistogram.logOdds(c, probabilities), RankHistogram.bins(classes) * POSITIONS);
+              Ranking.logOdds(c, probabilities), RankHistogram.bins(classes) * POSITIONS);
       int at = at(classes, c, fine / POSITIONS);
       long position = fine % POSITIONS;
       words[at + (c == label ? 1 : 0)]++;

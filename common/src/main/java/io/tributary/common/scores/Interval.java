@@ -2,7 +2,7 @@ package io.tributary.common.scores;
 
 import java.util.Locale;
 
-/** A 95 % confidence interval of a share. */
+/** A 95 % confidence interval. */
 public record Interval(double lower, double upper) {
   private static final double Z = 1.959963984540054;
 
@@ -16,10 +16,15 @@ public record Interval(double lower, double upper) {
     return new Interval(share == 0 ? 0 : rounded.lower, share == 1 ? 1 : rounded.upper);
   }
 
-  /** The normal interval, cut at 0 and 1. */
+  /** The normal interval. */
+  static Interval normal(double centre, double standardError) {
+    return new Interval(centre - Z * standardError, centre + Z * standardError);
+  }
+
+  /** The same of a share, cut at 0 and 1. */
   static Interval around(double centre, double standardError) {
-    return new Interval(
-        Math.max(0, centre - Z * standardError), Math.min(1, centre + Z * standardError));
+    Interval whole = normal(centre, standardError);
+    return new Interval(Math.max(0, whole.lower), Math.min(1, whole.upper));
   }
 
   @Override

@@ -25,20 +25,9 @@ public record RankHistogram(List<Long> counts) {
   /** An AUC is withheld if the order within bins could move it by more. */
   private static final double MOST_DOUBT = 0.05;
 
-  /** Fewer cases, or fewer others, do not tell the variance of an AUC. */
-  private static final int LEAST_FOR_DELONG = 10;
-
   /** Fewer for more classes, so that a report always fits one frame. */
   static int bins(int classes) {
     return 2 * MOST_LOG_ODDS * (classes <= 2 ? 64 : classes <= 10 ? 32 : 8);
-  }
-
-  static double logOdds(int ranked, double[] probabilities) {
-    double rest = 0; // 1 - p would round to 0
-    for (int c = 0; c < probabilities.length; c++) {
-      rest += c == ranked ? 0 : probabilities[c];
-    }
-    return StrictMath.log(probabilities[ranked] / rest);
   }
 
   static int binOf(double logOdds, int bins) {
@@ -59,7 +48,7 @@ public record RankHistogram(List<Long> counts) {
 
     /** Adds an example by the probability of one class, which may be its own. */
     public void add(int ranked, boolean own, double[] probabilities) {
-      double logOdds = logOdds(ranked, probabilities);
+      double logOdds = Ranking.logOdds(ranked, probabilities);
       int all = bins(probabilities.length);
       int place = binOf(logOdds, all);
       Bin bin = bins.computeIfAbsent(ranked * all + place, any -> new Bin());
@@ -203,18 +192,29 @@ public record RankHistogram(List<Long> counts) {
       }
     }
     double fewer = Math.min(cases, controls);
-    return fewer < LEAST_FOR_DELONG || auc == 0 || auc == 1
+    return fewer < RareClass.MIN_CASES || auc == 0 || auc == 1
         ? Interval.wilson(auc, fewer)
         : Interval.around(
             auc, Math.sqrt(ofCases / cases / (cases - 1) + ofControls / controls / (controls - 1)));
   }
 
-  /** Adds each bin at the probability of its middle. Not for a histogram {@link #ofSteps}. */
-  void addTo(Calibration.Counter calibration, int classes) {
+  /** The bins of one class. Not for a histogram {@link #ofSteps}. */
+  List<Ranking.Bin> binsOf(int ranked, int classes) {
     int all = bins(classes);
+    double width = 2.0 * MOST_LOG_ODDS / all;
+    List<Ranking.Bin> found = new ArrayList<>();
     for (int at = 0; at < counts.size(); at += 3) {
-      double logOdds = ((place(at) % all) + 0.5) * 2 * MOST_LOG_ODDS / all - MOST_LOG_ODDS;
-      calibration.add(1 / (1 + StrictMath.exp(-logOdds)), counts.get(at + 1), counts.get(at + 2));
+      if (place(at) / all == ranked) {
+        long bin = place(at) % all;
+        found.add(
+            new Ranking.Bin(
+                bin == 0 ? Double.NEGATIVE_INFINITY : bin * width - MOST_LOG_ODDS,
+                bin == all - 1 ? Double.POSITIVE_INFINITY : (bin + 1) * width - MOST_LOG_ODDS,
+                counts.get(at) % 2 == 0,
+                counts.get(at + 1),
+                counts.get(at + 2)));
+      }
     }
+    return found;
   }
 }

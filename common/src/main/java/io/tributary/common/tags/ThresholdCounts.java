@@ -1,5 +1,7 @@
 package io.tributary.common.tags;
 
+import io.tributary.common.scores.Ranking;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
@@ -93,6 +95,25 @@ public record ThresholdCounts(List<Long> counts) {
     return THRESHOLDS.stream()
         .filter(each -> f1(each) >= enough)
         .min(Comparator.comparingDouble(each -> Math.abs(each - highest / 2)));
+  }
+
+  /** All labels of all examples, of which there are so many pairs, between the thresholds. */
+  public Ranking ranking(long pairs) {
+    List<Ranking.Bin> bins = new ArrayList<>();
+    double low = Double.NEGATIVE_INFINITY;
+    long flagged = pairs;
+    long found = (long) total(UNFITTED, 0);
+    for (double threshold : THRESHOLDS) {
+      long cases = found - (long) total(threshold, 2);
+      long all = flagged - (long) total(threshold, 1);
+      bins.add(new Ranking.Bin(low, logit(threshold), false, all - cases, cases));
+      low = logit(threshold);
+      flagged -= all;
+      found -= cases;
+    }
+    bins.add(new Ranking.Bin(low, Double.POSITIVE_INFINITY, false, flagged - found, found));
+    // A dishonest site can make a count negative.
+    return Ranking.of(bins.stream().allMatch(bin -> bin.others() >= 0) ? bins : List.of());
   }
 
   private double f1(double threshold) {

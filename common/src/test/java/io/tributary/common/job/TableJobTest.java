@@ -130,8 +130,9 @@ class TableJobTest {
     AnswerSums.Counter counter = new AnswerSums.Counter(2);
     IntStream.range(0, 300).forEach(i -> counter.add(i < 243 ? 1 : 0, new double[] {0.2, 0.8}));
     assertThat(counter.sums().scores(job.data(), 300).sentence())
-        .startsWith("predicts ill for all 300: no better than the majority (0.810)")
-        .contains("balanced accuracy 0.500, macro-F1 0.448, AUC 0.500");
+        .startsWith("no better than chance by its AUC on 300 examples with a rare class: AUC 0.500")
+        .endsWith(
+            "the majority has 0.810, balanced accuracy 0.500, macro-F1 0.448; predicts ill for all");
     for (int i = 0; i < counter.sums().counts().size(); i++) {
       List<Long> counts = new ArrayList<>(counter.sums().counts());
       counts.set(i, counts.get(i) + 1);

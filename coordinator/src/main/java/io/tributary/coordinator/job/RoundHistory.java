@@ -286,7 +286,8 @@ final class RoundHistory {
         scores = reported.loss().answers().scores(context.spec(), exampleCount, threshold);
         if (scores != null) {
           answered += exampleCount;
-          scores = Kinds.with(scores, "calibration", null); // its groups would be a few patients
+          // The rows of these tables would be a few patients.
+          scores = Kinds.with(Kinds.with(scores, "calibration", null), "thresholds", null);
         }
       }
       sites.add(

@@ -212,7 +212,11 @@ public final class BaselineRuns {
         ComparedModel.baseline(examples, run.on(0, sites.size()), ScoredRecords.join(federated)),
         site == null
             ? null
-            : ComparedModel.baseline(examples, run.on(site, site + 1), federated.get(site)),
+            : ComparedModel.baseline(
+                examples,
+                run.on(site, site + 1),
+                federated.get(site),
+                ScoredRecords.join(federated).compared()),
         test == null
             ? null
             : ComparedModel.baseline(

@@ -121,7 +121,7 @@ public record TestSet(ScoringSet records, Path path) {
         loss / targets, loss, targets, "on the test data", List.of(), scores, null);
   }
 
-  /** Takes the AUCs and the macro-F1 that {@code evaluate} computes from single records. */
+  /** Takes the scores that {@code evaluate} computes from single records. */
   private static Scores asEvaluated(Scores summed, ScoredRecords scored, List<String> classes) {
     Map<Metric, Estimate> exact = scored.scores(classes.size(), () -> {});
     Estimate auc = exact.get(Metric.AUC);
@@ -129,6 +129,10 @@ public record TestSet(ScoringSet records, Path path) {
     Map<String, @Nullable Object> fields = new HashMap<>(Json.fields(summed));
     fields.put("auc", auc == null ? null : auc.value());
     fields.put("aucInterval", auc == null ? null : auc.interval());
+    for (Metric metric : List.of(Metric.AVERAGE_PRECISION, Metric.BRIER)) {
+      fields.put(
+          metric.key(), Optional.ofNullable(exact.get(metric)).map(Estimate::value).orElse(null));
+    }
     fields.put("macroF1", macroF1 == null ? null : macroF1.value());
     if (summed.byClass() != null) {
       Map<String, Double> aucs = scored.aucByLabel(classes);

@@ -8,7 +8,7 @@ import java.util.Map;
 /**
  * One model's score minus another's, on the same records.
  *
- * @param p of a two-sided paired permutation test
+ * @param p of a two-sided paired permutation test; for the AUC, of DeLong's
  * @param negligible whether it is too small to matter, however certain it is
  */
 public record Difference(Metric metric, Estimate estimate, double p, boolean negligible) {

@@ -14,6 +14,8 @@ public enum Metric {
   RECALL("recall", "recall"),
   MACRO_F1("macroF1", "macro-F1"),
   AUC("auc", "AUC"),
+  AVERAGE_PRECISION("averagePrecision", "average precision"),
+  BRIER("brier", "Brier score"),
   RMSE("rmse", "RMSE"),
   MAE("mae", "MAE"),
   R2("r2", "R^2"),
@@ -27,7 +29,10 @@ public enum Metric {
     this.title = title;
   }
 
-  /** The scores by which two models of an objective are compared, the main one first. */
+  /**
+   * The scores by which two models of an objective are compared, the main one first. A rare class
+   * changes them: see {@link ScoredRecords#compared}.
+   */
   public static List<Metric> compared(Objective objective) {
     return switch (objective) {
       case CLASSIFICATION -> List.of(ACCURACY, LOSS);
@@ -43,7 +48,7 @@ public enum Metric {
   }
 
   public boolean lowerIsBetter() {
-    return this == LOSS || this == PERPLEXITY || this == RMSE || this == MAE;
+    return this == LOSS || this == PERPLEXITY || this == RMSE || this == MAE || this == BRIER;
   }
 
   @Override

@@ -15,7 +15,7 @@ final class RatioScore {
   /** Differences that agree within this share of the score are ties: float32 rounds as much. */
   private static final double ROUNDING = 1e-5;
 
-  private static final double NEGLIGIBLE = 0.001;
+  static final double NEGLIGIBLE = 0.001;
 
   private final Metric metric;
   private final double[] numerators;

@@ -1,6 +1,7 @@
 package io.tributary.training.scoring;
 
 import io.tributary.common.scores.ClassCounts;
+import io.tributary.common.scores.Ranking;
 import io.tributary.common.tags.MatchCounter;
 import io.tributary.common.tags.ThresholdCounts;
 import java.util.BitSet;
@@ -19,6 +20,33 @@ public sealed interface ScoredExample {
 
   /** How many of them are right. */
   long right();
+
+  /** Whether it has a probability for each class or label. The methods below need that. */
+  default boolean isRanked() {
+    return false;
+  }
+
+  /** Whether it is a case of this class or label. */
+  default boolean expects(int type) {
+    throw new UnsupportedOperationException();
+  }
+
+  /** What the model gave a class or label: its probability, or its logit. */
+  default double rank(int type) {
+    throw new UnsupportedOperationException();
+  }
+
+  default double logOdds(int type) {
+    throw new UnsupportedOperationException();
+  }
+
+  /**
+   * Its part of the Brier score, as in scikit-learn: of the second of two classes, the sum over
+   * more, and the mean over labels.
+   */
+  default double squaredError() {
+    throw new UnsupportedOperationException();
+  }
 
   /** The tokens that a language model predicted. */
   record Tokens(double loss, long targets, long right) implements ScoredExample {}
@@ -39,6 +67,33 @@ public sealed interface ScoredExample {
     @Override
     public long right() {
       return label == answer ? 1 : 0;
+    }
+
+    @Override
+    public boolean isRanked() {
+      return probabilities.length > 0;
+    }
+
+    @Override
+    public boolean expects(int type) {
+      return label == type;
+    }
+
+    @Override
+    public double rank(int type) {
+      return probabilities[type];
+    }
+
+    @Override
+    public double logOdds(int type) {
+      return Ranking.logOdds(type, probabilities);
+    }
+
+    @Override
+    public double squaredError() {
+      return IntStream.range(ClassCounts.firstRanked(probabilities.length), probabilities.length)
+          .mapToDouble(c -> Math.pow(probabilities[c] - (c == label ? 1 : 0), 2))
+          .sum();
     }
   }
 
@@ -96,8 +151,37 @@ public sealed interface ScoredExample {
       return all;
     }
 
-    boolean expects(int type) {
-      return counts.stream().anyMatch(count -> count.type() == type && count.expected() > 0);
+    @Override
+    public boolean isRanked() {
+      return ClassCounts.firstRanked(logits.length) < logits.length;
+    }
+
+    @Override
+    public boolean expects(int type) {
+      for (Count count : counts) {
+        if (count.type() == type) {
+          return count.expected() > 0;
+        }
+      }
+      return false;
+    }
+
+    @Override
+    public double rank(int type) {
+      return logits[type];
+    }
+
+    @Override
+    public double logOdds(int type) {
+      return logits[type];
+    }
+
+    @Override
+    public double squaredError() {
+      return IntStream.range(0, logits.length)
+              .mapToDouble(at -> Math.pow(Ranking.sigmoid(logits[at]) - (expects(at) ? 1 : 0), 2))
+              .sum()
+          / logits.length;
     }
   }
 

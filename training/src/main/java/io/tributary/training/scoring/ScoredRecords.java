@@ -1,13 +1,18 @@
 package io.tributary.training.scoring;
 
 import io.tributary.common.job.Objective;
+import io.tributary.common.scores.ClassCounts;
 import io.tributary.common.scores.Interval;
+import io.tributary.common.scores.Ranking;
+import io.tributary.common.scores.RareClass;
 import io.tributary.common.tags.ThresholdCounts;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.DoubleStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
@@ -72,15 +77,48 @@ public record ScoredRecords(Objective objective, List<List<ScoredExample>> recor
     return examples().allMatch(example -> Double.isFinite(example.loss()));
   }
 
-  /** One of {@link Metric#compared}. */
+  /** Whether it is a classifier's, and one class has so many examples that accuracy says little. */
+  public boolean hasRareClass() {
+    if (objective != Objective.CLASSIFICATION) {
+      return false;
+    }
+    var sizes =
+        examples()
+            .map(ScoredExample.Choice.class::cast)
+            .collect(Collectors.groupingBy(ScoredExample.Choice::label, Collectors.counting()))
+            .values()
+            .stream()
+            .mapToLong(size -> size)
+            .summaryStatistics();
+    return RareClass.beside((double) sizes.getMax() / sizes.getSum());
+  }
+
+  /** The scores by which two models are compared on these records, the main one first. */
+  public List<Metric> compared() {
+    return hasRareClass()
+        ? Stream.of(Metric.AUC, Metric.LOSS, Metric.ACCURACY).filter(this::canCompare).toList()
+        : Metric.compared(objective);
+  }
+
+  /** An AUC needs enough examples of each class. */
+  public boolean canCompare(Metric metric) {
+    return metric != Metric.AUC || AucScore.of(records).isPresent();
+  }
+
+  /** One of {@link #compared}. */
   public Estimate score(Metric metric) {
-    return new RatioScore(metric, records).estimate();
+    return metric == Metric.AUC
+        ? AucScore.of(records).orElseThrow().estimate()
+        : new RatioScore(metric, records).estimate();
   }
 
   /** Such a score, minus that of another model on the same records. */
   public Difference minus(ScoredRecords other, Metric metric) {
     if (other.records.size() != records.size()) {
       throw new IllegalArgumentException("the models were scored on different records");
+    }
+    if (metric == Metric.AUC) {
+      return AucScore.of(records).orElseThrow().minus(AucScore.of(other.records).orElseThrow());
     }
     return new RatioScore(metric, records)
         .minus(new RatioScore(metric, other.records), objective == Objective.REGRESSION);
@@ -123,8 +161,11 @@ public record ScoredRecords(Objective objective, List<List<ScoredExample>> recor
 
   /** The counts of each of so many classes, labels or entity types. */
   public List<TypeCounts> counts(int types) {
-    return new WeightedScores(records, objective, types)
-        .counts(records.stream().mapToInt(any -> 1).toArray());
+    return WeightedScores.counts(records, types, once());
+  }
+
+  private int[] once() {
+    return records.stream().mapToInt(any -> 1).toArray();
   }
 
   /**
@@ -132,13 +173,37 @@ public record ScoredRecords(Objective objective, List<List<ScoredExample>> recor
    * none, has no AUC and is left out.
    */
   public Map<String, Double> aucByLabel(List<String> labels) {
-    Map<String, Double> aucs = new LinkedHashMap<>();
-    if (objective == Objective.MULTI_LABEL) {
-      new WeightedScores(records, objective, labels.size())
-          .aucs(records.stream().mapToInt(any -> 1).toArray())
-          .forEach((label, auc) -> aucs.put(labels.get(label), auc));
+    return objective == Objective.MULTI_LABEL
+        ? rankingScores(labels).getOrDefault(Metric.AUC, Map.of())
+        : Map.of();
+  }
+
+  /** The AUC and the average precision of each label or class. Of two classes, of the second. */
+  public Map<Metric, Map<String, Double>> rankingScores(List<String> classes) {
+    WeightedScores weighted = new WeightedScores(records, objective, classes.size());
+    Map<Metric, Map<String, Double>> scores = new EnumMap<>(Metric.class);
+    for (Metric metric : List.of(Metric.AUC, Metric.AVERAGE_PRECISION)) {
+      Map<String, Double> byName = new LinkedHashMap<>();
+      weighted.byType(metric, once()).forEach((type, of) -> byName.put(classes.get(type), of));
+      scores.put(metric, byName);
     }
-    return aucs;
+    return scores;
+  }
+
+  /** Each example once for each of so many classes or labels. Of two classes, for the second. */
+  public Ranking pooledRanking(int types) {
+    DoubleStream.Builder others = DoubleStream.builder();
+    DoubleStream.Builder cases = DoubleStream.builder();
+    int first = objective == Objective.CLASSIFICATION ? ClassCounts.firstRanked(types) : 0;
+    examples()
+        .filter(ScoredExample::isRanked)
+        .forEach(
+            example -> {
+              for (int type = first; type < types; type++) {
+                (example.expects(type) ? cases : others).add(example.logOdds(type));
+              }
+            });
+    return Ranking.of(others.build().toArray(), cases.build().toArray());
   }
 
   /** A classifier's examples, with a row for each true class and a column for each answer. */

@@ -2,15 +2,15 @@ package io.tributary.training.scoring;
 
 import io.tributary.common.job.Objective;
 import io.tributary.common.scores.ClassCounts;
-import java.util.ArrayList;
+import io.tributary.common.scores.Ranking;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.ObjIntConsumer;
 import java.util.function.Predicate;
+import java.util.function.ToDoubleFunction;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 
@@ -19,14 +19,13 @@ import java.util.stream.IntStream;
  * times.
  */
 final class WeightedScores {
-  /** An example in the order of one class's probability or logit. */
-  private record Ranked(double score, boolean ofClass, int record) {}
-
   private final List<List<ScoredExample>> records;
   private final Objective objective;
   private final int types;
   private final List<TypeCounts> ofAllRecords;
-  private final Map<Integer, List<Ranked>> rankings = new TreeMap<>(); // of the types with an AUC
+  private final Map<Integer, ClassOrder> orders = new TreeMap<>(); // of the types with an AUC
+  private final double[] squaredErrors; // of each record; empty without probabilities
+  private final int[] sizes;
 
   WeightedScores(List<List<ScoredExample>> records, Objective objective, int types) {
     this.records = records;
@@ -34,49 +33,43 @@ final class WeightedScores {
     this.types = types;
     int[] once = new int[records.size()];
     Arrays.fill(once, 1);
-    this.ofAllRecords = counts(once);
+    this.ofAllRecords = counts(records, types, once);
     int first = objective == Objective.CLASSIFICATION ? ClassCounts.firstRanked(types) : 0;
-    for (int type = first; type < types; type++) {
-      List<Ranked> ranking = ranking(type);
-      if (Double.isFinite(auc(ranking, once))) {
-        rankings.put(type, ranking);
+    boolean ranked = records.stream().flatMap(List::stream).anyMatch(ScoredExample::isRanked);
+    for (int type = first; ranked && type < types; type++) {
+      ClassOrder order = new ClassOrder(records, type);
+      if (order.fewer() > 0) {
+        orders.put(type, order);
       }
     }
-  }
-
-  private List<Ranked> ranking(int type) {
-    List<Ranked> ranking = new ArrayList<>();
-    for (int record = 0; record < records.size(); record++) {
-      for (ScoredExample example : records.get(record)) {
-        if (example instanceof ScoredExample.Choice choice) {
-          ranking.add(new Ranked(choice.probabilities()[type], choice.label() == type, record));
-        } else if (example instanceof ScoredExample.Found found
-            && ClassCounts.firstRanked(found.logits().length) < found.logits().length) {
-          ranking.add(new Ranked(found.logits()[type], found.expects(type), record));
-        }
-      }
-    }
-    ranking.sort(Comparator.comparingDouble(Ranked::score));
-    return ranking;
+    this.squaredErrors =
+        records.stream()
+            .limit(ranked ? records.size() : 0)
+            .mapToDouble(record -> record.stream().mapToDouble(ScoredExample::squaredError).sum())
+            .toArray();
+    this.sizes = records.stream().mapToInt(List::size).toArray();
   }
 
   Map<Metric, Double> of(int[] weights) {
     return objective == Objective.REGRESSION ? ofNumbers(weights) : ofTypes(weights);
   }
 
-  /** The AUC of each type that has one. */
-  Map<Integer, Double> aucs(int[] weights) {
-    Map<Integer, Double> aucs = new TreeMap<>();
-    rankings.forEach((type, ranking) -> aucs.put(type, auc(ranking, weights)));
-    return aucs;
+  /** The AUC or the average precision of each type that has one. */
+  Map<Integer, Double> byType(Metric metric, int[] weights) {
+    ToDoubleFunction<long[]> score =
+        metric == Metric.AUC ? ClassOrder::auc : Ranking::averagePrecision;
+    Map<Integer, Double> all = new TreeMap<>();
+    orders.forEach((type, order) -> all.put(type, score.applyAsDouble(order.counts(weights))));
+    return all;
   }
 
   /** The counts of each class, label or entity type. */
-  List<TypeCounts> counts(int[] weights) {
+  static List<TypeCounts> counts(List<List<ScoredExample>> records, int types, int[] weights) {
     long[] expected = new long[types];
     long[] predicted = new long[types];
     long[] both = new long[types];
     forEach(
+        records,
         weights,
         (example, weight) -> {
           if (example instanceof ScoredExample.Choice choice) {
@@ -96,7 +89,8 @@ final class WeightedScores {
         .toList();
   }
 
-  private void forEach(int[] weights, ObjIntConsumer<ScoredExample> each) {
+  private static void forEach(
+      List<List<ScoredExample>> records, int[] weights, ObjIntConsumer<ScoredExample> each) {
     for (int record = 0; record < weights.length; record++) {
       if (weights[record] > 0) {
         for (ScoredExample example : records.get(record)) {
@@ -107,7 +101,7 @@ final class WeightedScores {
   }
 
   private Map<Metric, Double> ofTypes(int[] weights) {
-    List<TypeCounts> all = counts(weights);
+    List<TypeCounts> all = counts(records, types, weights);
     Map<Metric, Double> scores = new EnumMap<>(Metric.class);
     // As in scikit-learn and seqeval, a type that is neither expected nor predicted has no score.
     scores.put(
@@ -121,9 +115,17 @@ final class WeightedScores {
     } else {
       averaged = List.of(all.stream().reduce(new TypeCounts(0, 0, 0), TypeCounts::plus));
     }
-    // This is no number if a resample has left one of the types without cases or without others.
-    scores.put(
-        Metric.AUC, mean(rankings.values().stream().mapToDouble(ranking -> auc(ranking, weights))));
+    double aucs = 0;
+    double precisions = 0;
+    for (ClassOrder order : orders.values()) {
+      long[] levels = order.counts(weights);
+      aucs += ClassOrder.auc(levels);
+      precisions += Ranking.averagePrecision(levels);
+    }
+    // These are no numbers if a resample has left one of the types without cases.
+    scores.put(Metric.AUC, aucs / orders.size());
+    scores.put(Metric.AVERAGE_PRECISION, precisions / orders.size());
+    scores.put(Metric.BRIER, brier(weights));
     scores.put(Metric.F1, mean(averaged.stream().mapToDouble(TypeCounts::f1)));
     scores.put(Metric.PRECISION, mean(averaged.stream().mapToDouble(TypeCounts::precision)));
     scores.put(Metric.RECALL, mean(averaged.stream().mapToDouble(TypeCounts::recall)));
@@ -136,7 +138,8 @@ final class WeightedScores {
       }
     }
     if (hasLostAny(all, type -> type.expected() > 0)) {
-      List.of(Metric.BALANCED_ACCURACY, Metric.AUC).forEach(scores::remove);
+      List.of(Metric.BALANCED_ACCURACY, Metric.AUC, Metric.AVERAGE_PRECISION)
+          .forEach(scores::remove);
     }
     return scores;
   }
@@ -150,34 +153,19 @@ final class WeightedScores {
     return values.average().orElse(Double.NaN);
   }
 
-  /** The share of pairs in which the class's example ranks above the other. A tie counts half. */
-  private static double auc(List<Ranked> ranking, int[] weights) {
-    double positives = 0;
-    double negatives = 0;
-    double wins = 0;
-    int at = 0;
-    while (at < ranking.size()) {
-      double score = ranking.get(at).score();
-      double tiedPositives = 0;
-      double tiedNegatives = 0;
-      do {
-        Ranked next = ranking.get(at++);
-        if (next.ofClass()) {
-          tiedPositives += weights[next.record()];
-        } else {
-          tiedNegatives += weights[next.record()];
-        }
-      } while (at < ranking.size() && ranking.get(at).score() == score);
-      wins += tiedPositives * (negatives + tiedNegatives / 2);
-      positives += tiedPositives;
-      negatives += tiedNegatives;
+  private double brier(int[] weights) {
+    double sum = 0;
+    double examples = 0;
+    for (int record = 0; record < squaredErrors.length; record++) {
+      sum += weights[record] * squaredErrors[record];
+      examples += (double) weights[record] * sizes[record];
     }
-    return wins / (positives * negatives);
+    return sum / examples;
   }
 
   private Map<Metric, Double> ofNumbers(int[] weights) {
     Moments sums = new Moments();
-    forEach(weights, (example, weight) -> sums.add((ScoredExample.Value) example, weight));
+    forEach(records, weights, (example, weight) -> sums.add((ScoredExample.Value) example, weight));
     return Map.of(
         Metric.RMSE,
         Math.sqrt(sums.squaredError / sums.count),

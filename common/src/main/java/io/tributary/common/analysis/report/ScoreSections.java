@@ -5,21 +5,82 @@ import io.tributary.common.page.ProbabilityPlot;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.scores.Calibration;
 import io.tributary.common.scores.Interval;
+import io.tributary.common.scores.Threshold;
+import java.math.BigDecimal;
+import java.math.MathContext;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The calibration of any classifier, for a page or a report. */
+/** The calibration and the thresholds of any classifier, for a page, a report or a terminal. */
 public final class ScoreSections {
   private ScoreSections() {}
 
-  /** A plot and its table; none if there is no calibration. */
-  public static List<Sheet.Section> calibration(@Nullable Scores scores) {
-    if (scores == null || scores.calibration() == null) {
-      return List.of();
+  /** Those that a job's scores have. */
+  public static List<Sheet.Section> of(@Nullable Scores scores) {
+    return scores == null ? List.of() : of(scores.calibration(), scores.thresholds());
+  }
+
+  /** The sections of whichever is there. */
+  public static List<Sheet.Section> of(
+      @Nullable Calibration calibration, @Nullable List<Threshold> thresholds) {
+    List<Sheet.Section> sections = new ArrayList<>();
+    if (calibration != null) {
+      sections.addAll(groups(calibration));
+      sections.add(line(calibration));
     }
-    Calibration calibration = scores.calibration();
+    if (thresholds != null && !thresholds.isEmpty()) {
+      sections.add(thresholds(thresholds, calibration == null ? null : calibration.of()));
+    }
+    return sections;
+  }
+
+  private static Sheet.Section line(Calibration calibration) {
+    List<String> lines = new ArrayList<>();
+    lines.add(
+        calibration.slope() == null
+            ? "The slope is withheld: it needs 10 cases and 10 others, whose probabilities vary and overlap."
+            : "The slope is %s. At 1 it is ideal, and below 1 the probabilities are too extreme."
+                .formatted(Scores.shown(calibration.slope(), calibration.slopeInterval())));
+    if (calibration.intercept() != null) {
+      lines.add(
+          "The intercept is %s. At 0 it is ideal, and below 0 the probabilities are too high."
+              .formatted(Scores.shown(calibration.intercept(), calibration.interceptInterval())));
+    }
+    if (calibration.of() == null) {
+      lines.add("The classes are pooled: an example counts once for each, as a case or not.");
+    }
+    return new Sheet.Prose("Calibration slope", Sheet.Look.PLAIN, lines);
+  }
+
+  private static Sheet.Table thresholds(List<Threshold> thresholds, @Nullable String of) {
+    return new Sheet.Table(
+        "Thresholds for " + Objects.requireNonNullElse(of, "all classes pooled"),
+        List.of("probability from", "share flagged", "sensitivity", "specificity", "PPV", "NPV"),
+        thresholds.stream()
+            .map(
+                row ->
+                    Sheet.row(
+                        new Sheet.Figure(row.threshold(), brief(row.threshold())),
+                        Figures.figure(row.flagged()),
+                        Figures.figure(row.sensitivity()),
+                        Figures.figure(row.specificity()),
+                        Figures.figure(row.ppv()),
+                        Figures.figure(row.npv())))
+            .toList());
+  }
+
+  /** Four digits of its distance from 0 or from 1. */
+  private static String brief(double probability) {
+    BigDecimal distance =
+        new BigDecimal(Math.min(probability, 1 - probability), new MathContext(4));
+    return (probability > 0.5 ? BigDecimal.ONE.subtract(distance) : distance)
+        .stripTrailingZeros()
+        .toPlainString();
+  }
+
+  private static List<Sheet.Section> groups(Calibration calibration) {
     List<ProbabilityPlot.Point> points = new ArrayList<>();
     List<List<Object>> rows = new ArrayList<>();
     for (Calibration.Group group : calibration.groups()) {

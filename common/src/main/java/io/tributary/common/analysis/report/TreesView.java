@@ -93,6 +93,8 @@ record TreesView(AnalysisRules rules, BoostedTrees found) implements FindingsVie
             List.of("score", "value", "lower 95%", "upper 95%"),
             List.of(
                 score("AUC", of.auc(), of.aucInterval()),
+                score("average precision", of.averagePrecision(), null),
+                score("Brier score", of.brier(), null),
                 score("accuracy", of.accuracy(), of.accuracyInterval()),
                 score("balanced accuracy", of.balancedAccuracy(), null),
                 score("macro-F1", of.macroF1(), null),
@@ -102,13 +104,13 @@ record TreesView(AnalysisRules rules, BoostedTrees found) implements FindingsVie
             "Baseline",
             Sheet.Look.PLAIN,
             List.of(
-                "The accuracy is "
-                    + scores.againstMajority()
+                "The model is "
+                    + scores.verdict()
                     + "."
                     + (of.onlyAnswer() == null
                         ? ""
                         : " The most probable class is " + of.onlyAnswer() + " in every row."))));
-    sections.addAll(ScoreSections.calibration(scores));
+    sections.addAll(ScoreSections.of(scores));
     return sections;
   }
 

@@ -4,12 +4,7 @@ import io.tributary.common.analysis.Moments;
 import io.tributary.common.analysis.SumReader;
 import io.tributary.common.analysis.SumWriter;
 import io.tributary.common.analysis.result.BoostedTrees;
-import io.tributary.common.config.Kinds;
-import io.tributary.common.scores.Calibration;
-import io.tributary.common.scores.ClassScores;
 import io.tributary.common.scores.DenseCounts;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.stream.IntStream;
 
 /** The sums of the last round, which score the trees on the validation set. */
@@ -49,38 +44,13 @@ final class ValidationSums {
               Math.sqrt(variance),
               variance > 0 ? 1 - squared / variance : null));
     }
-    ClassScores scores =
-        DenseCounts.sparse(sums.wholes(words(plan)), plan.classes.size())
-            .scores(plan.classes, rows);
-    Calibration calibration = scores.calibration();
     return new BoostedTrees.Validation(
-        calibration == null
-            ? scores
-            : Kinds.with(scores, "calibration", merged(calibration, plan.rules.cellBound())),
+        DenseCounts.sparse(sums.wholes(words(plan)), plan.classes.size())
+            .scores(plan.classes, rows, plan.rules.cellBound()),
         null);
   }
 
   private static double variance(Moments of, long rows) {
     return of.deviation() * of.deviation() * (rows - 1) / rows;
-  }
-
-  /** Joins each small group with its neighbour. */
-  private static Calibration merged(Calibration calibration, int least) {
-    List<Calibration.Group> groups = new ArrayList<>();
-    for (Calibration.Group next : calibration.groups()) {
-      if (groups.isEmpty()
-          || Math.min(next.count(), groups.get(groups.size() - 1).count()) >= least) {
-        groups.add(next);
-      } else {
-        Calibration.Group last = groups.remove(groups.size() - 1);
-        long count = last.count() + next.count();
-        groups.add(
-            new Calibration.Group(
-                count,
-                (last.predicted() * last.count() + next.predicted() * next.count()) / count,
-                (last.observed() * last.count() + next.observed() * next.count()) / count));
-      }
-    }
-    return new Calibration(calibration.of(), groups);
   }
 }

@@ -32,7 +32,14 @@ final class RemoteAnswers {
           "heldOutLossFinal");
 
   private static final List<String> NEWER_SCORES =
-      List.of("accuracyInterval", "aucInterval", "majorityP", "calibration");
+      List.of(
+          "accuracyInterval",
+          "aucInterval",
+          "majorityP",
+          "calibration",
+          "brier",
+          "averagePrecision",
+          "thresholds");
 
   /** All that b3dad301 knows of a job in a list. */
   private static final List<String> JOB_KEYS =

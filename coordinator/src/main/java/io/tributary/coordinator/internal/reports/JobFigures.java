@@ -119,12 +119,16 @@ public final class JobFigures {
         scores.map(Scores::precision).map(JobFigures::large).orElse(null),
         "recall",
         scores.map(Scores::recall).map(JobFigures::large).orElse(null),
+        "the model is",
+        scores.map(Scores::verdict).orElse(null),
         "accuracy",
         scores.map(of -> withInterval(of.accuracy(), of.accuracyInterval())).orElse(null),
-        "the model is",
-        scores.map(Scores::againstMajority).orElse(null),
         "AUC",
         scores.map(of -> withInterval(of.auc(), of.aucInterval())).orElse(null),
+        "average precision",
+        scores.map(Scores::averagePrecision).map(JobFigures::large).orElse(null),
+        "Brier score",
+        scores.map(Scores::brier).map(JobFigures::large).orElse(null),
         "RMSE",
         scores.map(Scores::rmse).map(JobFigures::large).orElse(null),
         "the scores cover",
@@ -215,7 +219,7 @@ public final class JobFigures {
   }
 
   static List<Section> calibration(Optional<RoundRecord> kept) {
-    return ScoreSections.calibration(kept.map(record -> record.heldOut().scores()).orElse(null));
+    return ScoreSections.of(kept.map(record -> record.heldOut().scores()).orElse(null));
   }
 
   public static long updates(RoundRecord record) {

@@ -7,6 +7,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.ShownState;
+import io.tributary.common.scores.RareClass;
 import io.tributary.common.store.Json;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.views.JobResults;
@@ -86,7 +87,11 @@ public record JobScore(
     Optional<BoostedTrees.Validation> found = Optional.ofNullable(trees.validation());
     return found
         .map(BoostedTrees.Validation::classification)
-        .map(of -> new JobScore("accuracy", of.accuracy(), loss, false, null))
+        .map(
+            of ->
+                RareClass.beside(of.majorityAccuracy()) && of.auc() != null
+                    ? new JobScore("AUC", of.auc(), loss, false, null)
+                    : new JobScore("accuracy", of.accuracy(), loss, false, null))
         .or(
             () ->
                 found
@@ -102,21 +107,27 @@ public record JobScore(
         .filter(record -> record.heldOut() != null)
         .findFirst()
         .map(
-            record ->
-                new JobScore(
-                    JobFigures.scoreName(job),
-                    JobFigures.score(record),
-                    ShownLoss.of(job, record),
-                    job.protectsRecords(),
-                    caveat(job, record)));
+            record -> {
+              Scores scores = record.heldOut().scores();
+              boolean byAuc =
+                  scores != null
+                      && scores.majority() != null
+                      && RareClass.beside(scores.majorityAccuracy())
+                      && scores.auc() != null;
+              return new JobScore(
+                  byAuc ? "AUC" : JobFigures.scoreName(job),
+                  byAuc ? scores.auc() : JobFigures.score(record),
+                  ShownLoss.of(job, record),
+                  job.protectsRecords(),
+                  caveat(job, record, byAuc));
+            });
   }
 
-  /** With a rare class, a useless model has a high accuracy. */
-  private static @Nullable String caveat(JobSpec job, RoundRecord record) {
+  private static @Nullable String caveat(JobSpec job, RoundRecord record, boolean byAuc) {
     Scores scores = record.heldOut().scores();
-    String verdict = scores == null ? null : scores.againstMajority();
+    String verdict = scores == null ? null : byAuc ? scores.verdict() : scores.againstMajority();
     return verdict != null && verdict.startsWith("no ")
-        ? "no better than the majority"
+        ? "no better than " + (byAuc ? "chance" : "the majority")
         : ClassFigures.coverage(job, record).orElse(null);
   }
 

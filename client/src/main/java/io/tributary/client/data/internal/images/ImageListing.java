@@ -44,13 +44,16 @@ public final class ImageListing {
   private final DataSource source;
   private final DataLimits limits;
   private final @Nullable String siteColumn;
+  private final String option; // that has named it
   private final Map<Path, NamedFiles> ofTables = new HashMap<>();
   private final Map<String, String> words = new HashMap<>(); // one string for equal cells
   private final Map<Path, Listed> byFile = new LinkedHashMap<>();
   private final List<String> faults = new ArrayList<>();
   private int faultCount;
 
-  private ImageListing(DataSource source, DataLimits limits, @Nullable String siteColumn) {
+  private ImageListing(
+      DataSource source, DataLimits limits, @Nullable String siteColumn, String option) {
+    this.option = option;
     this.source = source;
     this.limits = limits;
     this.siteColumn = siteColumn;
@@ -63,8 +66,13 @@ public final class ImageListing {
    *     missing
    */
   public static List<Listed> of(DataSource source, DataLimits limits, @Nullable String siteColumn) {
-    ImageListing listing = new ImageListing(source, limits, siteColumn);
+    ImageListing listing = new ImageListing(source, limits, siteColumn, SiteColumn.OPTION);
     return source.image() == null ? listing.inFolders() : listing.inTable();
+  }
+
+  /** The same of a table, with each image's subgroup in place of its site. That may be empty. */
+  public static List<Listed> bySubgroup(DataSource source, DataLimits limits, String column) {
+    return new ImageListing(source, limits, column, SiteColumn.SUBGROUPS).inTable();
   }
 
   private List<Listed> inFolders() {
@@ -101,12 +109,12 @@ public final class ImageListing {
       label.add(Rows.column(names, name, "data.label (--label)"));
     }
     int person = source.person() == null ? -1 : Rows.column(names, source.person(), "data.person");
-    int site = siteColumn == null ? -1 : Rows.column(names, siteColumn, SiteColumn.OPTION);
+    int site = siteColumn == null ? -1 : Rows.column(names, siteColumn, option);
     Vocabulary missing = SourceKeys.statedMissing(source);
     return (table, line, cells) -> {
       try {
         String cell = labels.cell(label.stream().map(at -> Words.strip(cells[at])).toList());
-        if (site >= 0 && cells[site].isBlank()) {
+        if (site >= 0 && option.equals(SiteColumn.OPTION) && cells[site].isBlank()) {
           throw new BadTextException(
               "the row has no site in " + siteColumn + ": fill it in, or remove the row");
         }

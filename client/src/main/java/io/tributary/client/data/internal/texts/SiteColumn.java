@@ -6,17 +6,28 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 
-/** Notes which site each row of a file of texts names, while the file is read for a simulation. */
+/**
+ * Notes which site each row of a file of texts names, while the file is read for a simulation; or
+ * which subgroup, for {@code evaluate}.
+ */
 public final class SiteColumn {
   public static final String OPTION = "--site-column";
+  public static final String SUBGROUPS = "--subgroups";
 
   private final String name;
+  private final String option;
   private final SortedMap<String, IntStream.Builder> rows = new TreeMap<>();
   private int texts;
   private int emptyTexts;
 
-  public SiteColumn(String name) {
+  public SiteColumn(String name, String option) {
     this.name = name;
+    this.option = option;
+  }
+
+  /** The option that has named it. */
+  String option() {
+    return option;
   }
 
   String name() {

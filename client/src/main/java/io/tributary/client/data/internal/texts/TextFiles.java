@@ -98,7 +98,7 @@ public final class TextFiles {
     if (sites == null) {
       return;
     }
-    if (site == null || site.isBlank()) {
+    if (sites.option().equals(SiteColumn.OPTION) && (site == null || site.isBlank())) {
       into.problems()
           .unreadable(
               file,
@@ -106,7 +106,7 @@ public final class TextFiles {
               "the row has no site in %s, which %s names: fill it in, or remove the row"
                   .formatted(sites.name(), SiteColumn.OPTION));
     } else {
-      sites.add(site, !kept);
+      sites.add(site == null ? "" : site, !kept);
     }
   }
 
@@ -161,7 +161,7 @@ public final class TextFiles {
       label.add(Rows.column(names, name, "data.label"));
     }
     int person = source.person() == null ? -1 : Rows.column(names, source.person(), "data.person");
-    int site = sites == null ? -1 : Rows.column(names, sites.name(), SiteColumn.OPTION);
+    int site = sites == null ? -1 : Rows.column(names, sites.name(), sites.option());
     return (file, line, cells) -> {
       List<String> texts = text.stream().map(at -> cells[at]).toList();
       try {
