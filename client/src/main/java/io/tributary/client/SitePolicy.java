@@ -3,6 +3,7 @@ package io.tributary.client;
 import com.fasterxml.jackson.annotation.JsonFormat;
 import io.tributary.client.internal.consent.QuietHours;
 import io.tributary.client.internal.terms.MetricNames;
+import io.tributary.client.train.internal.data.CoarseRows;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.PrivacyRules;
@@ -39,7 +40,8 @@ import java.util.Objects;
  * @param approval whether a person has to approve each job
  * @param statistics whether they are given; default: unless a budget, max-epsilon, least-sum,
  *     models or metrics restricts what leaves
- * @param leastCell fewest records in a count of statistics or of an analysis; default 10
+ * @param leastCell fewest records in a count of statistics or of an analysis, or in an exact sum of
+ *     a table; default 10
  * @param analyses the only methods that are answered; default: all where statistics are given, but
  *     none with a budget or max-epsilon
  * @param pooledCells whether the coordinator is trusted to apply the disclosure rules to masked
@@ -289,7 +291,7 @@ public record SitePolicy(
   /** Fills defaults and checks all bounds. */
   public SitePolicy {
     approval = approval == null ? Approval.AUTOMATIC : approval;
-    leastCell = leastCell == null ? 10 : leastCell;
+    leastCell = leastCell == null ? CoarseRows.DEFAULT_LEAST_CELL : leastCell;
     positive("least-cell", leastCell);
     analyses = analyses == null ? null : analyses.stream().toList();
     jobs = words(jobs);

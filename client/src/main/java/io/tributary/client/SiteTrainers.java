@@ -206,7 +206,8 @@ public final class SiteTrainers implements LocalTrainer {
     if (view.data() != null) {
       dataset.texts =
           ModelTrainer.watching(view.data(), view.tokenizerPath(), engine, false)
-              .acceptingOneClass(view.policy().oneClass());
+              .acceptingOneClass(view.policy().oneClass())
+              .withLeastCell(view.policy().leastCell());
     }
     return dataset;
   }

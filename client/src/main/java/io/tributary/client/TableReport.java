@@ -13,6 +13,7 @@ import io.tributary.client.internal.privacy.Budgets;
 import io.tributary.client.internal.task.DataFindings;
 import io.tributary.client.internal.task.TaskAdmission;
 import io.tributary.client.train.ModelTrainer;
+import io.tributary.client.train.internal.data.CoarseRows;
 import io.tributary.client.train.internal.data.Dataset;
 import io.tributary.client.train.internal.data.Dataset.Review;
 import io.tributary.client.train.internal.data.Datasets;
@@ -164,13 +165,22 @@ public record TableReport(
                   job,
                   site.policy(),
                   site.training(),
-                  new ModelTrainer(null, data).acceptingOneClass(oneClass),
+                  new ModelTrainer(null, data)
+                      .acceptingOneClass(oneClass)
+                      .withLeastCell(site.policy().leastCell()),
                   AnalysisHistory.NONE)
               .refusal();
       if (refusal != null
           && problems.stream().allMatch(problem -> problem.severity() == Severity.WARNING)) {
         problems.add(new DataProblem(Severity.REFUSED, site.data().path(), null, refusal));
       }
+      DataFindings.coarseRows(job, data, site.policy().leastCell())
+          .filter(rows -> rows.refusal().isEmpty())
+          .flatMap(CoarseRows::summary)
+          .ifPresent(
+              summary ->
+                  problems.add(
+                      new DataProblem(Severity.WARNING, site.data().path(), null, summary)));
       problems.sort(Comparator.comparing(DataProblem::severity).reversed());
     }
     return new TableReport(

@@ -19,6 +19,7 @@ import io.tributary.common.history.HistoryFile;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.older.KnownFallbacks;
+import io.tributary.common.older.OlderTables;
 import io.tributary.common.page.PageServer;
 import io.tributary.common.store.Json;
 import io.tributary.common.tls.SiteName;
@@ -49,6 +50,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -180,6 +182,20 @@ public final class AdminClient implements JobReader {
         }
         return answer;
       } catch (UserErrorException e) {
+        if (sent.data().features() != null
+            && e.getMessage()
+                .matches(
+                    "(?s).*(unknown key |local\\.head.*(noisy|continued)|a job with a base model[:,]).*")) {
+          // An older coordinator takes no fallbacks for a table, and would drop local.head in
+          // silence.
+          JobSpec oldest = submission.choices().get(submission.fallbacks().size());
+          if (OlderTables.lack(oldest) || Arrays.equals(body, oldest.toJson())) {
+            throw e;
+          }
+          sent = oldest;
+          body = sent.toJson();
+          continue;
+        }
         if (Exchanges.areNoisy(sent)
             && e.getMessage().contains("local.head")
             && e.getMessage().contains("noisy")) {

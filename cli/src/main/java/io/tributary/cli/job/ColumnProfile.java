@@ -288,9 +288,4 @@ final class ColumnProfile {
             Word.of(Math.max(-Feature.MAX_NUMBER, Math.floor(amounts.getMin() / step) * step)),
             Word.of(Math.min(Feature.MAX_NUMBER, Math.ceil(amounts.getMax() / step) * step)));
   }
-
-  String roundMean() {
-    double fine = step() / 10;
-    return Word.of(Math.rint(amounts.getAverage() / fine) * fine);
-  }
 }

@@ -23,9 +23,9 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Reads a job for a coordinator. One with {@code model.from} that states no cohort takes all the
- * sites that accept it. Their number is only estimated here, for the defaults that depend on it;
- * the coordinator sets the cohort when the job starts.
+ * Reads a job for a coordinator. One with {@code model.from} or a table that states no cohort takes
+ * all the sites that accept it. Their number is only estimated here, for the defaults that depend
+ * on it; the coordinator sets the cohort when the job starts.
  */
 public final class DefaultCohort {
   private DefaultCohort() {}

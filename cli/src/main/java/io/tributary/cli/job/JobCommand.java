@@ -574,7 +574,7 @@ final class JobCommand extends Noun {
 
     private Submission stored(JobReader jobs) {
       Submission stored = BegunJobs.named(source, jobs);
-      return print || stored.job().model().base() == null
+      return print || !Submission.hasDefaults(stored.job())
           ? stored
           : new Submission(
               stored.job(),

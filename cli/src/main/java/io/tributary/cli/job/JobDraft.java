@@ -24,8 +24,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Writes a first job for a table. A job goes to every site, so ranges are round numbers and not the
- * table's own extremes, and what looks like names or record numbers is left out.
+ * Writes a first job for a table. A job goes to every site, so knots are round numbers and not the
+ * table's own values, and what looks like names or record numbers is left out.
  */
 public final class JobDraft {
   static final String LEFT_OUT = "# left out: ";
@@ -44,18 +44,19 @@ public final class JobDraft {
    * The text of a valid job.
    *
    * @param name null for one after the label
+   * @param sites null to take all
    * @param warnings takes those that name files and cells, and so do not belong in a job
    * @throws UserErrorException if the table makes none
    */
   public static String of(
-      Table table, String labelName, String name, int sites, Consumer<DataProblem> warnings) {
+      Table table, String labelName, String name, Integer sites, Consumer<DataProblem> warnings) {
     TableDraft found = new TableDraft(table, labelName, warnings);
     ColumnProfile label = found.label();
     return draft(
         name != null ? name : nameOf(label.name(), "table"),
         found.features(),
         label.name(),
-        found.predictsNumber() ? label.range() : null,
+        found.predictsNumber() ? label.range() + new DraftedNumber(label).label() : null,
         ClassOrder.of(label.values(), label.spellings()),
         sites);
   }
@@ -143,22 +144,23 @@ public final class JobDraft {
       String label,
       String scaling,
       ClassOrder order,
-      int sites) {
+      Integer sites) {
     boolean number = scaling != null;
     String job =
         """
         # A draft: read it before it goes anywhere. Every site and the coordinator will see it.
-        # Widen the ranges and add the values that other sites may have. Take out every column that
-        # is not known yet when a prediction is needed. All keys: docs/reference/tables.md
+        # Add the values that are common only at other sites. Take out every column that is not
+        # known yet when a prediction is needed. All keys: docs/reference/tables.md
         # %s
         name: %s
         data:
-          features:  # gap: what an empty cell becomes; without it, its row is left out
+          # knots: where a number's effect may bend. gap: what an empty cell becomes; without it,
+          # its row is left out. unseen: what any other value of a category becomes.
+          features:
             %s
           label: {name: %s, %s
         model: {preset: %s}  # or mlp
-        round: {cohort: %s}  # how many sites
-        """
+        %s"""
             .formatted(
                 FOR_EFFECTS,
                 Word.yaml(name),
@@ -168,7 +170,7 @@ public final class JobDraft {
                     ? scaling + "}"
                     : ("classes: " + words(order.classes()) + "}\n  " + order.remark()).strip(),
                 number ? "linear-regression" : "logistic-regression",
-                sites);
+                sites == null ? "" : "round: {cohort: " + sites + "}  # how many sites\n");
     JobSpec unusedValid = JobSpec.fromYaml(job);
     return job;
   }

@@ -114,7 +114,7 @@ final class JobNewCommand extends Verb {
   @Option(
       names = "--sites",
       description =
-          "The number of sites. Default: 2; with --from-statistics, the sites that answered; with --analysis, inferred from the files or a site column; for texts, not set.")
+          "The number of sites. Default: the job takes all; with --from-statistics, the sites that answered; with --analysis, inferred from the files or a site column.")
   private Integer sites;
 
   @Option(names = "--out", description = "The file to make; never overwritten. Default: print it.")
@@ -183,7 +183,7 @@ final class JobNewCommand extends Verb {
         "--label is missing: name the column to predict, or for texts their column by --text");
     String job;
     if (from != null) {
-      job = JobDraft.of(tables.read(from), label, name, sites == null ? 2 : sites, this::warn);
+      job = JobDraft.of(tables.read(from), label, name, sites, this::warn);
     } else {
       JobReader jobs =
           remote.isAsked(tables.config)
@@ -213,7 +213,7 @@ final class JobNewCommand extends Verb {
     }
     return write(
         job,
-        "its ranges and values come from "
+        "its numbers and values come from "
             + (from == null ? "the sites' tables." : "your table.")
             + System.lineSeparator()
             + JobDraft.FOR_EFFECTS);

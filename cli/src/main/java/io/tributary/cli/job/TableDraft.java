@@ -120,12 +120,8 @@ final class TableDraft {
     return lines;
   }
 
-  private static String number(ColumnProfile column) {
-    boolean whole = column.column().gaps() + column.words() == 0 && column.missingCodes().isEmpty();
-    return ", kind: number, "
-        + column.range()
-        + (whole ? "" : ", gap: " + column.roundMean())
-        + "}";
+  private String number(ColumnProfile column) {
+    return ", " + new DraftedNumber(column).feature(table.names().size()) + "}";
   }
 
   /** Other sites will have values that this table lacks, and missing ones where it has none. */

@@ -20,6 +20,7 @@ import io.tributary.training.jobs.MergedBase;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -76,12 +77,22 @@ final class ModelCommand extends Noun {
       ModelHistory history = Histories.of(model);
       Map<String, Object> json = Json.fields(view);
       json.put("modelHistory", history.fields());
+      Optional<ColumnEffects> effects =
+          Optional.ofNullable(view.table())
+              .filter(ColumnEffects::areKnown)
+              .map(table -> new ColumnEffects(table, model.weights(model.description())));
+      effects.ifPresent(known -> json.put("effects", known.all()));
       return output.print(
           json,
           out -> {
             view.printTensors(out);
             view.printSummary(out);
             out.println();
+            effects.ifPresent(
+                known -> {
+                  known.print(out);
+                  out.println();
+                });
             history.lines().forEach(out::println);
             history.warnings().forEach(warning -> out.println("warning: " + warning));
           });

@@ -14,7 +14,6 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.tls.SiteName;
 import io.tributary.training.TrainingDivergedException;
 import io.tributary.training.TrainingEngine;
-import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.scoring.ScoredExample;
 import io.tributary.training.scoring.ScoringProgress;
 import java.util.List;
@@ -136,19 +135,19 @@ final class BaselineTraining {
 
   private float[] solve(HeadSolver solver, float[] weights) {
     LastLayer layer = Exchanges.layer(job);
-    ExampleSource examples = ((Split.OfSequences) training).examples();
+
     float[] solved =
         solver.solve(
             layer.read(weights),
             (head, census) -> {
               long[] sums =
-                  engine
-                      .use(job)
-                      .headSums(
-                          layer.with(weights, head),
-                          examples,
-                          census,
-                          done -> progress.at("solving the head", 0, 0));
+                  training.headSums(
+                      engine,
+                      job,
+                      layer.with(weights, head),
+                      census,
+                      1,
+                      (done, total) -> progress.at("solving the head", 0, 0));
               return HeadSums.read(layer.shape(), census, sums);
             });
     return layer.with(weights, solved);

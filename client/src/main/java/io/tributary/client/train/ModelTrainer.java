@@ -6,6 +6,7 @@ import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TableColumns;
 import io.tributary.client.data.internal.images.StoredImage;
 import io.tributary.client.refusals.Outlook;
+import io.tributary.client.train.internal.data.CoarseRows;
 import io.tributary.client.train.internal.data.Datasets;
 import io.tributary.client.train.internal.data.Preparations;
 import io.tributary.client.train.internal.data.Split;
@@ -30,7 +31,6 @@ import io.tributary.training.TrainingProgress;
 import io.tributary.training.TrainingResult;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.Examples;
-import io.tributary.training.frozen.HeadVectors;
 import io.tributary.training.table.ScaledRows;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -79,6 +79,7 @@ public final class ModelTrainer implements LocalTrainer {
   private final LastAccuracy lastAccuracy = new LastAccuracy();
   private final Preparations preparations = new Preparations(); // guarded by this
   private boolean oneClass = true;
+  private int leastCell = CoarseRows.DEFAULT_LEAST_CELL;
 
   // Guarded by this: changed data that is not yet in use, and jobs that it cannot serve.
   private List<SiteData> candidate;
@@ -127,6 +128,12 @@ public final class ModelTrainer implements LocalTrainer {
    */
   public ModelTrainer acceptingOneClass(boolean accepted) {
     oneClass = accepted;
+    return this;
+  }
+
+  /** Says, before the first task, how many rows of a table an exact sum needs; by default 10. */
+  public ModelTrainer withLeastCell(int rows) {
+    leastCell = rows;
     return this;
   }
 
@@ -204,6 +211,12 @@ public final class ModelTrainer implements LocalTrainer {
     }
     LocalPlan plan = plan(job, newest);
     policy.accept(plan);
+    if (table != null && Exchanges.areIn(job) && split(job, newest) instanceof Split.OfRows rows) {
+      rows.coarse(leastCell)
+          .summary()
+          .ifPresent(
+              summary -> LOG.info("job={} {}", job.name(), OneLine.of(summary, Integer.MAX_VALUE)));
+    }
     return table == null ? new SiteCheck(plan.exampleCount(), null) : table;
   }
 
@@ -407,21 +420,17 @@ public final class ModelTrainer implements LocalTrainer {
   public long[] headSums(EvaluationTask task, boolean census, TaskControl control) {
     JobSpec job = task.job();
     try {
-      ExampleSource examples = examples(job);
-      long total = (long) examples.trainingCount() + examples.heldOut().count();
+      Split split = split(job, data);
       long[] words =
-          engine
-              .use(job)
-              .headSums(task.weights(), examples, census, done -> control.progress(done, total));
+          split.headSums(engine, job, task.weights(), census, leastCell, control::progress);
       return job.masksUpdates()
-          ? LongStream.concat(
-                  LongStream.of(words),
-                  LongStream.of(HeadVectors.fingerprint(job.model().textConfig(), examples)))
-              .toArray()
+          ? LongStream.concat(LongStream.of(words), LongStream.of(split.fingerprint(job))).toArray()
           : words;
     } catch (SumsRefusedException e) {
       throw new TaskRefusedException(
-          "the model's vectors are too large to add: training diverged, lower local.learning-rate",
+          job.data().features() != null
+              ? "the sums of this site's table are too large to add: give its columns knots, or a scaling that fits them"
+              : "the model's vectors are too large to add: training diverged, lower local.learning-rate",
           e);
     } catch (UserErrorException e) {
       throw withoutFileName(job, e);

@@ -24,7 +24,8 @@ import java.util.TreeMap;
  *     in {@code steps} must be one that a site could choose; epochs are not compared, because how
  *     many steps they are depends on a site's data
  * @param classWeights by which the training loss of a class's records is multiplied; default 1
- * @param head how a new head on a pretrained model is fitted; null stands for trained
+ * @param head how a new head on a pretrained model, or a table's linear model, is fitted; null
+ *     stands for trained
  */
 public record LocalTraining(
     Optimizer optimizer,

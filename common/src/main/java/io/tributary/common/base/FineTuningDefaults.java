@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 public final class FineTuningDefaults {
   /**
-   * The defaults of fine-tuning that an earlier release did not have. Whatever sets one asks {@link
+   * The defaults that an earlier release did not have. Whatever sets one asks {@link
    * StatedJob#takes} first. So a job's file can still be read as that release read it, to resume a
    * stored job, or without the defaults that its sites cannot follow.
    */
@@ -65,7 +65,8 @@ public final class FineTuningDefaults {
     CONTINUED_HEAD(Release.F0BE87FC, Sites.NEWER),
     NATIVE_ENCODERS(Release.F0BE87FC, Sites.NEWER),
     WHOLE_TEXTS(Release.F0BE87FC, Sites.NEWER),
-    ROUNDS_BY_SIZE(Release.F0BE87FC, Sites.ALL);
+    ROUNDS_BY_SIZE(Release.F0BE87FC, Sites.ALL),
+    SOLVED_TABLE(Release.F0BE87FC, Sites.NEWER);
 
     /** The releases that read {@code model.from}, newest first. */
     public enum Release {

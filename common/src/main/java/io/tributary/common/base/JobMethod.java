@@ -6,9 +6,11 @@ import io.tributary.common.algorithm.Custom;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.head.LastLayer;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.keys.HeadObstacles;
 import io.tributary.common.job.internal.keys.JobKeys;
+import io.tributary.common.job.internal.keys.TableDefaults;
 import io.tributary.common.model.TransformerConfig;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,10 +20,23 @@ import org.jspecify.annotations.NullMarked;
 /** Tells a user which method a job takes, why it is a weaker one, and which keys do nothing. */
 @NullMarked
 public final class JobMethod {
+  private static final String EARLIER_DEFAULTS =
+      "the job takes the defaults of an earlier release, for an older site, a site's policy or a run that began with them";
+
   private JobMethod() {}
 
-  /** Names the method of a job that fine-tunes a pretrained model. */
+  /** Names the method of a job that fine-tunes a pretrained model, or solves that of a table. */
   public static Optional<String> name(JobSpec job) {
+    if (job.data().features() != null && Exchanges.areIn(job)) {
+      return Optional.of(
+          "a linear model that is solved "
+              + (Exchanges.areNoisy(job)
+                  ? "from noisy sums"
+                      + (Exchanges.shareNoise(job) ? ", whose noise the sites share" : "")
+                  : Exchanges.continueHead(job)
+                      ? "close to the earlier one"
+                      : "as on pooled data"));
+    }
     if (job.model().base() == null || job.rounds() == 0) {
       return Optional.empty();
     }
@@ -48,6 +63,12 @@ public final class JobMethod {
     return Optional.of(tuning + head + (job.protectsRecords() ? ", under DP-SGD" : ""));
   }
 
+  /** A job without them may be older than solved tables, and needs no warning. */
+  private static boolean hasKnots(JobSpec job) {
+    return job.data().features() != null
+        && job.data().features().stream().anyMatch(feature -> feature.knots() != null);
+  }
+
   private static boolean hasHead(JobSpec job) {
     return job.model().base() != null && !job.model().textConfig().head().languageModel();
   }
@@ -60,6 +81,14 @@ public final class JobMethod {
     } else if (hasHead(job) && job.rounds() > 0 && !Exchanges.areIn(job)) {
       lines.add(
           "The head is trained and not solved, which is weaker at unequal sites, because "
+              + whyTrained(stated, job)
+              + ".");
+    } else if (job.rounds() > 0
+        && !Exchanges.areIn(job)
+        && hasKnots(job)
+        && LastLayer.of(job.modelConfig()).isPresent()) {
+      lines.add(
+          "The linear model is trained and not solved, which is weaker, because "
               + whyTrained(stated, job)
               + ".");
     }
@@ -119,16 +148,15 @@ public final class JobMethod {
     Optional<String> obstacle = HeadObstacles.in(chosen);
     if (stated.impliedHead() == LocalTraining.Head.TRAINED) {
       return obstacle.orElse(FineTuningDefaults.OWN_FUNCTIONS);
+    } else if (job.data().features() != null && !stated.asksForSolvedHead()) {
+      return obstacle.or(() -> TableDefaults.whyTrained(stated.keys())).orElse(EARLIER_DEFAULTS);
     } else if (!stated.states("model.from")) {
       return obstacle.orElse(
           job.protectsRecords()
               ? "privacy.protect is record, and the job does not state local.head: noisy"
               : "the job does not state local.head: solved");
     }
-    return obstacle
-        .or(() -> FineTuningDefaults.whyHeadIsTrained(stated))
-        .orElse(
-            "the job takes the defaults of an earlier release, for an older site, a site's policy or a run that began with them");
+    return obstacle.or(() -> FineTuningDefaults.whyHeadIsTrained(stated)).orElse(EARLIER_DEFAULTS);
   }
 
   /** Where it applies, the keys that match a pattern change nothing. */
@@ -144,7 +172,10 @@ public final class JobMethod {
         new Unused(
             Exchanges.areAllOf(job),
             "local.(?!class-weights).*|server.*|update.*|round.over-selection",
-            "a head-only job with a solved head takes no steps and sends no updates"),
+            (job.data().features() == null
+                    ? "a head-only job with a solved head"
+                    : "a solved model")
+                + " takes no steps and sends no updates"),
         new Unused(
             Exchanges.areIn(job), "model.head.prior", "solving the head replaces its first biases"),
         new Unused(

@@ -20,7 +20,6 @@ import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.older.marks.StatedMarks;
 import java.nio.charset.StandardCharsets;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -118,15 +117,9 @@ public record StatedJob(
     }
     ObjectNode job = keys.deepCopy();
     StatedMarks.mark(job, key -> !isCopy());
-    Map<String, String> reasons = new HashMap<>();
-    TableDefaults.fillIn(job)
-        .forEach(
-            key ->
-                reasons.put(
-                    key,
-                    key.endsWith("rate")
-                        ? "default for a table with this model and optimizer"
-                        : "default for a table"));
+    Map<String, String> reasons =
+        TableDefaults.fillIn(
+            job, takes(NewDefault.SOLVED_TABLE) && impliedHead != Head.TRAINED, sites);
     return new Resolved(this, JobKeys.job(job, source), reasons);
   }
 
@@ -193,7 +186,7 @@ public record StatedJob(
     return Stream.of(Submission.COHORT, Submission.QUORUM)
         .filter(
             key ->
-                states("model.from")
+                (states("model.from") || TableDefaults.takesAllSites(keys))
                     && !states(Submission.COHORT)
                     && !states(key.equals(Submission.COHORT) ? "sites" : key))
         .collect(Collectors.toSet());
@@ -290,7 +283,7 @@ public record StatedJob(
 
   /** Release e71cf6d4 replaced a trained head whose classes had another letter case. */
   public JobSpec withNewHeadIfItHadOne(JobSpec job, BaseModel before) {
-    List<String> classes = unresolved().orElseThrow().classes();
+    List<String> classes = unresolved().map(UnresolvedJob::classes).orElse(null);
     if (!hasCheckpoint(before)
         || before.classifier()
         || !job.model().base().classifier()

@@ -45,21 +45,26 @@ public record Submission(
   public Submission {
     openKeys = Set.copyOf(openKeys);
     if (!Set.of(COHORT, QUORUM).containsAll(openKeys)
-        || (job.model().base() == null && !openKeys.isEmpty())) {
+        || (!hasDefaults(job) && !openKeys.isEmpty())) {
       throw UserErrorException.usage(
-          "open-keys may name only round.cohort and round.quorum, in a job with a base model: leave it out");
+          "open-keys may name only round.cohort and round.quorum, in a job with a base model or a table: leave it out");
     }
     fallbacks = fallbacks.stream().filter(other -> !other.equals(job)).distinct().toList();
     for (JobSpec other : fallbacks) {
-      if ((job.model().base() == null && job.analysis() == null)
+      if ((!hasDefaults(job) && job.analysis() == null)
           || !other.name().equals(job.name())
           || !Objects.equals(other.study(), job.study())
           || !other.namedSites().equals(job.namedSites())
           || !Objects.equals(other.privacy(), job.privacy())) {
         throw UserErrorException.usage(
-            "fallbacks are for a job with a base model, and must keep its name, study, sites and privacy: leave them out");
+            "fallbacks are for a job with a base model or a table, and must keep its name, study, sites and privacy: leave them out");
       }
     }
+  }
+
+  /** Whether a job of this kind may have defaults that depend on its sites. */
+  public static boolean hasDefaults(JobSpec job) {
+    return job.model().base() != null || job.data().features() != null;
   }
 
   /** For a job whose stated keys are not known. */
@@ -154,6 +159,11 @@ public record Submission(
           .warn(
               "The job is too long to be sent with its stated keys, so a clone will keep its defaults.");
       return withoutStatedKeys().toJson();
+    }
+    if (json.length > ConfigReader.MAX_CONFIG_BYTES && !fallbacks.isEmpty()) {
+      LoggerFactory.getLogger(Submission.class)
+          .warn("The job is too long to be sent with its fallback for older sites.");
+      return new Submission(job, fallbacks.subList(0, fallbacks.size() - 1), openKeys).toJson();
     }
     return json;
   }

@@ -48,7 +48,9 @@ public final class Exchanges {
 
   /** Whether each of a job's rounds is a solve, so that nothing is trained. */
   public static boolean areAllOf(JobSpec job) {
-    return areIn(job) && job.model().tuning().kind() == TuningRules.Kind.HEAD_ONLY;
+    return areIn(job)
+        && (job.model().base() == null
+            || job.model().tuning().kind() == TuningRules.Kind.HEAD_ONLY);
   }
 
   /**

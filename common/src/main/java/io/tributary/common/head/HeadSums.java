@@ -37,6 +37,7 @@ public final class HeadSums {
   private final HeadShape shape;
   private final boolean census;
   private final float[][] directions;
+  private float[] lastHead = {};
   private double[] widened = {};
 
   long records;
@@ -165,9 +166,10 @@ public final class HeadSums {
     }
   }
 
-  /** All records have one head. Widening it for each would take most of an exchange's time. */
+  /** Records share their head. Widening it for each would take most of an exchange's time. */
   private double[] logits(float[] head, double[] extended) {
-    if (widened.length == 0) {
+    if (head != lastHead) {
+      lastHead = head;
       widened = Dense.extended(head);
     }
     double[] logits = new double[shape.outputs()];

@@ -3,6 +3,7 @@ package io.tributary.common.head;
 import io.tributary.common.model.Architecture;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelTensors;
+import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.FloatFile;
 import io.tributary.common.tensor.Layout;
@@ -17,13 +18,16 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Where a pretrained model's linear head lies in its flat vector of parameters. */
+/** Where a pretrained model's linear head, or a table's linear model, lies in its parameters. */
 public final class LastLayer {
   private final HeadShape shape;
   private final TensorSpec weight;
   private final @Nullable TensorSpec bias;
   private final Optional<Architecture> architecture;
   private final Layout layout;
+
+  /** A table's two classes have one logit. Their rows are minus and plus half of it. */
+  private final boolean paired;
 
   private LastLayer(TransformerConfig model, TensorSpec weight, @Nullable TensorSpec bias) {
     this.weight = weight;
@@ -38,10 +42,32 @@ public final class LastLayer {
         };
     int outputs = model.head().classes();
     this.shape = new HeadShape(loss, weight.size() / outputs, outputs, bias != null);
+    this.paired = false;
   }
 
-  /** Returns the last layer of a new head; empty for other models, and for a checkpoint's own. */
+  private LastLayer(TableConfig model) {
+    this.layout = model.layout();
+    this.weight = layout.find("output.weight").orElseThrow();
+    this.bias = layout.find("output.bias").orElseThrow();
+    this.architecture = Optional.empty();
+    List<String> classes = model.label().classes();
+    this.paired = classes != null && classes.size() == 2;
+    this.shape =
+        new HeadShape(
+            classes == null ? HeadShape.Loss.SQUARED : HeadShape.Loss.SOFTMAX,
+            weight.size() / model.outputs(),
+            classes == null ? 1 : classes.size(),
+            true);
+  }
+
+  /**
+   * Returns a new head's last layer, or a table's only one. It is empty for other models, and for a
+   * checkpoint's own head.
+   */
   public static Optional<LastLayer> of(ModelConfig config) {
+    if (config instanceof TableConfig table && table.network().isEmpty() && table.image() == null) {
+      return Optional.of(new LastLayer(table));
+    }
     if (!(config instanceof TransformerConfig model)
         || model.base() == null
         || model.head().languageModel()) {
@@ -95,7 +121,7 @@ public final class LastLayer {
         }
       }
     }
-    return head;
+    return halved(head);
   }
 
   /** Returns the coefficients in a file of parameters, which must stay open. */
@@ -110,8 +136,29 @@ public final class LastLayer {
               values[run.first() + i * run.step()] = stored[i];
             }
           }
-          return values;
+          return halved(values);
         });
+  }
+
+  /** Shares the one logit of two classes, which lies in the first row, between both rows. */
+  private float[] halved(float[] head) {
+    for (int i = 0; paired && i < shape.row(1); i++) {
+      head[shape.row(1) + i] = head[i] / 2;
+      head[i] /= -2;
+    }
+    return head;
+  }
+
+  /** The reverse. Of two classes, it returns only that logit's row. */
+  private float[] joined(float[] head) {
+    if (!paired) {
+      return head;
+    }
+    float[] logit = new float[shape.row(1)];
+    for (int i = 0; i < logit.length; i++) {
+      logit[i] = head[shape.row(1) + i] - head[i];
+    }
+    return logit;
   }
 
   /** Neighbours among the parameters, which lie a step apart in a block of coefficients. */
@@ -129,7 +176,7 @@ public final class LastLayer {
 
   private List<Run> runs(int block) {
     int start = shape.row(shape.firstOf(block));
-    int outputs = shape.outputsOf(block);
+    int outputs = paired ? 1 : shape.outputsOf(block);
     List<Run> runs = new ArrayList<>();
     for (int output = 0; architecture.isPresent() && output < outputs; output++) {
       runs.add(new Run(place(start + shape.row(output)), shape.width(), shape.row(output), 1));
@@ -156,10 +203,11 @@ public final class LastLayer {
     if (first >= end() || first + piece.length <= first()) {
       return;
     }
-    for (int i = 0; i < head.length; i++) {
+    float[] stored = joined(head);
+    for (int i = 0; i < stored.length; i++) {
       int place = place(i) - first;
       if (place >= 0 && place < piece.length) {
-        piece[place] = head[i];
+        piece[place] = stored[i];
       }
     }
   }
@@ -169,7 +217,7 @@ public final class LastLayer {
     try (FloatFile after = FloatFile.create(to)) {
       long checksum = before.copyTo(after, before.sizeBytes() / Float.BYTES);
       for (int block = 0; block < shape.blocks(); block++) {
-        float[] values = head.block(block);
+        float[] values = joined(head.block(block));
         StoredFields.requireFinite(values);
         for (Run run : runs(block)) {
           float[] stored = run.read(before);
@@ -205,6 +253,6 @@ public final class LastLayer {
     return (int) weight.offset()
         + (architecture.isPresent()
             ? output * shape.width() + input
-            : input * shape.outputs() + output);
+            : input * (paired ? 1 : shape.outputs()) + output);
   }
 }

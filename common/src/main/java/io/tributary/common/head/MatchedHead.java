@@ -35,12 +35,14 @@ public final class MatchedHead {
       ModelDescription source) {
     LastLayer from = LastLayer.of(source.config()).orElse(null);
     LastLayer to = LastLayer.of(model).orElse(null);
-    if (from == null
+    if (!(model instanceof TransformerConfig target)
+        || source.model() == null
+        || from == null
         || to == null
         || classes == null
         || source.classes() == null
         || from.shape().width() != to.shape().width()
-        || source.model().head().kind() != ((TransformerConfig) model).head().kind()) {
+        || source.model().head().kind() != target.head().kind()) {
       return Optional.empty();
     }
     int[] sources = ClassMatch.indices(classes, source.classes());

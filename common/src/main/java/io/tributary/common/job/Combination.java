@@ -145,6 +145,7 @@ record Combination(
   boolean allowsSolvedHead(DataRules data) {
     return new HeadObstacles(
             model,
+            model.config(data),
             data,
             round,
             update,

@@ -65,7 +65,8 @@ public final class TaskJobs {
     public boolean completeYaml(JsonNode stated) {
       boolean written = !JobKeys.hasAllDefaults(stated);
       boolean marked = written && StatedMarks.mark(stated, key -> true);
-      boolean filled = !TableDefaults.fillIn(stated).isEmpty();
+      boolean filled =
+          !TableDefaults.fillIn(stated, true, () -> TableDefaults.UNKNOWN_SITES).isEmpty();
       return complete(stated) || marked || filled;
     }
 

@@ -6,6 +6,7 @@ import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.BaseModel;
 import java.util.EnumSet;
@@ -25,6 +26,9 @@ public final class EarlierDefaults {
 
   /** Returns a job of these keys with its fallbacks. */
   public static Submission withFallbacks(StatedJob stated, JobSpec job) {
+    if (job.data().features() != null) {
+      return new Submission(job, ofTable(stated, job), stated.openKeys(), Optional.of(stated));
+    }
     return new Submission(
         job,
         Stream.of(Release.values())
@@ -35,6 +39,16 @@ public final class EarlierDefaults {
             .toList(),
         stated.openKeys(),
         Optional.of(stated));
+  }
+
+  /** A policy may decline exact sums, and older sites also lack knots and unseen values. */
+  private static List<JobSpec> ofTable(StatedJob stated, JobSpec job) {
+    return (Exchanges.areIn(job)
+            ? without(Set.of(NewDefault.SOLVED_TABLE), stated, job)
+            : Optional.of(job))
+        .filter(trained -> !Exchanges.areIn(trained)).stream()
+            .flatMap(trained -> Stream.concat(Stream.of(trained), OlderTables.of(trained).stream()))
+            .toList();
   }
 
   /**

@@ -54,6 +54,7 @@ public final class OlderClones {
     }
     if (set.containsKey("data.classes")
         && set.keySet().stream().noneMatch(key -> key.startsWith("model.head"))
+        && job.model().base() != null
         && LastLayer.of(job.modelConfig()).isPresent()
         && tree.at("/data/classes").size() != tree.at("/model/head/classes").asInt()) {
       tree.withObject("/model/head")

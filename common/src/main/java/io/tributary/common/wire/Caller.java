@@ -121,6 +121,9 @@ public record Caller(
   /** The same for {@code model.head.window}. */
   public static final String WINDOWS = "windows/1";
 
+  /** The same for a table with knots or unseen values, or whose linear model is solved. */
+  public static final String TABLES_2 = "tables/2";
+
   /** All that this version knows. */
   public static final List<String> CAPABILITIES =
       List.of(
@@ -143,6 +146,7 @@ public record Caller(
           NOISY_HEADS,
           ENCODERS,
           WINDOWS,
+          TABLES_2,
           VISION,
           VISION_2,
           TRAINED_TOKENS,

@@ -91,7 +91,9 @@ public final class DataCoverage {
 
   /** Says what a fine-tuning job will read, or any job that will leave examples unread. */
   public Optional<String> planned() {
-    if (Exchanges.areAllOf(job)) {
+    if (Exchanges.areAllOf(job) && job.data().features() != null) {
+      return Optional.of("The job solves its model from sums over all training rows.");
+    } else if (Exchanges.areAllOf(job)) {
       return Optional.of(
           "The job makes one pass over "
               + encoded()

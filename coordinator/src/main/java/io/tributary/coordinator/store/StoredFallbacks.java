@@ -108,7 +108,7 @@ public final class StoredFallbacks {
   }
 
   private Optional<byte[]> read(JobSpec job, String name) {
-    return job.model().base() == null && job.analysis() == null ? Optional.empty() : read(name);
+    return !Submission.hasDefaults(job) && job.analysis() == null ? Optional.empty() : read(name);
   }
 
   private Optional<byte[]> read(String name) {

@@ -39,6 +39,7 @@ import io.tributary.simulation.virtual.Simulation;
 import io.tributary.simulation.virtual.SimulationOptions;
 import io.tributary.simulation.virtual.SimulationResult;
 import io.tributary.simulation.virtual.SimulationRules;
+import io.tributary.simulation.virtual.SmallSitesPreview;
 import io.tributary.simulation.virtual.TableRows;
 import io.tributary.simulation.virtual.TestSet;
 import io.tributary.simulation.virtual.TrainerProcesses;
@@ -158,7 +159,9 @@ public final class ScenarioRun {
     StatedJob stated = StatedJobs.read(job);
     Optional<Submission> begun =
         BegunJobs.like(stated, () -> JobReader.of(out.resolve("coordinator")));
-    if (stated.pretrained() != null && begun.map(run -> run.stated().isPresent()).orElse(true)) {
+    if ((stated.pretrained() != null
+            || (stated.states("data.features") && !stated.states("rounds")))
+        && begun.map(run -> run.stated().isPresent()).orElse(true)) {
       if (scenario.rounds != null) {
         stated =
             stated.edited(
@@ -285,6 +288,7 @@ public final class ScenarioRun {
         .ifPresent(start -> warnOfStart(stated, start));
     DataWarnings.tell(options.data().warnings(options), listener::warning);
 
+    SmallSitesPreview.warning(options).ifPresent(this::warn);
     Map<String, List<String>> refusals = AnalysisPreview.check(options, this::warn);
     SimulationResult result = Simulation.run(options, listener.begins(options), cluster, written);
     ModelDirectory model =

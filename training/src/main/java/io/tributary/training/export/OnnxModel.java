@@ -144,11 +144,12 @@ final class OnnxModel implements ModelExport.Plan {
               "rows",
               node("Cast", floats((float) f), attribute("to", INT64)),
               attribute("axis", 1));
-      if (feature.gap() != null) {
+      String missing = feature.gap() == null ? null : node("IsNaN", x);
+      if (missing != null) {
         x =
             node(
                 "Where",
-                node("IsNaN", x),
+                missing,
                 floats(
                     feature.categorical()
                         ? (float) feature.values().indexOf(feature.gap())
@@ -169,6 +170,11 @@ final class OnnxModel implements ModelExport.Plan {
                     List.of(values, values),
                     FloatFile.bytes(identity).array());
         parts.add(node("Flatten", node("Gather", table, node("Cast", x, attribute("to", INT64)))));
+      } else if (feature.knots() != null) {
+        parts.addAll(pieces(x, feature.knots()));
+        if (missing != null) {
+          parts.add(node("Cast", missing, attribute("to", FLOAT)));
+        }
       } else {
         parts.add(
             node(
@@ -178,6 +184,27 @@ final class OnnxModel implements ModelExport.Plan {
       }
     }
     return node("Concat", parts.toArray());
+  }
+
+  /** Adds the lower tail, the ramps and the upper tail of a number with knots. */
+  private List<String> pieces(String x, List<Double> knots) {
+    float[] starts = new float[knots.size() - 1];
+    float[] widths = new float[starts.length];
+    for (int i = 0; i < starts.length; i++) {
+      starts[i] = knots.get(i).floatValue();
+      widths[i] = knots.get(i + 1).floatValue() - starts[i];
+    }
+    float last = knots.get(starts.length).floatValue();
+    String ramps = node("Div", node("Sub", x, floats(starts)), floats(widths));
+    return List.of(
+        tail(node("Sub", floats(starts[0]), x), last - starts[0]),
+        node("Min", node("Relu", ramps), floats(1)),
+        tail(node("Sub", x, floats(last)), last - starts[0]));
+  }
+
+  private String tail(String beyond, float span) {
+    String distance = node("Relu", beyond);
+    return node("Div", distance, node("Add", distance, floats(span)));
   }
 
   /** Adds an operation of named inputs and of attributes, and returns the name of its result. */

@@ -65,7 +65,8 @@ final class ContinuedModels {
     }
     ModelDescription description = ours.description();
     TransformerConfig model = description.model();
-    if (LastLayer.of(description.config()).isEmpty()
+    if (model == null
+        || LastLayer.of(model).isEmpty()
         || !hasTaskOf(model, description.classes())
         || !keepsTuningOf(model)
         || Histories.of(ours).showsNoTraining()) {

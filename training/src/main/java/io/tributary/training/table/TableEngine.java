@@ -1,7 +1,9 @@
 package io.tributary.training.table;
 
 import io.tributary.common.algorithm.LocalTraining;
+import io.tributary.common.head.HeadRecord;
 import io.tributary.common.job.AnswerSums;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.privacy.NoisySum;
@@ -175,6 +177,8 @@ public final class TableEngine implements AutoCloseable {
     float[][] one = new float[1][labelAt + 1];
     ClassWeights byClass = ClassWeights.of(classWeights, classes);
     return new RecordModel() {
+      private TableSums sums; // made for a noisy head
+
       @Override
       public Layout layout() {
         return config.layout();
@@ -207,6 +211,22 @@ public final class TableEngine implements AutoCloseable {
       @Override
       public double loss(int row, RandomGenerator random) {
         return forward(row, null);
+      }
+
+      @Override
+      public HeadRecord headInputs(int row) {
+        rows.source().read(row, one[0]);
+        return sums().record(one[0]);
+      }
+
+      @Override
+      public double[] references(JobSpec job) {
+        return sums().references();
+      }
+
+      private TableSums sums() {
+        sums = sums == null ? new TableSums(config, classWeights) : sums;
+        return sums;
       }
 
       /** Only convolutions are computed on a device, and every image needs the same memory. */

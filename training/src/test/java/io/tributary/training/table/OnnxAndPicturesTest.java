@@ -8,6 +8,7 @@ import ai.onnxruntime.OrtEnvironment;
 import ai.onnxruntime.OrtSession;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TableConfig;
+import io.tributary.common.model.internal.table.Pieces;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.common.tensor.TensorSpec;
 import io.tributary.training.export.ModelExport;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** ONNX Runtime vouches for the forward pass, and the forward pass for the gradient. */
 class OnnxAndPicturesTest {
@@ -84,6 +86,34 @@ class OnnxAndPicturesTest {
             .containsExactly(
                 IntStream.range(0, theirs.length).mapToDouble(i -> theirs[i]).toArray(),
                 within(1e-5));
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"logistic-regression", "mlp"})
+  void onnxRuntimeCutsANumberAtItsKnotsAsWeDo(String preset) throws Exception {
+    TableConfig model =
+        (TableConfig)
+            job(
+                    "features: [{name: u, knots: [2, 3, 10], gap: 4}]",
+                    "classes: [a, b]",
+                    "preset: " + preset)
+                .modelConfig();
+    float[] weights = drawn(model.layout().parameterCount(), 0.3);
+    Path file = directory.resolve("model.onnx");
+    ModelExport.plan("t", model, ModelExport.Format.ONNX, WeightType.F32, null)
+        .write(weights, file);
+    float[][] rows = {{-50}, {2}, {2.5f}, {4}, {10}, {13}, {1e12f}, {Float.NaN}};
+    OrtEnvironment runtime = OrtEnvironment.getEnvironment();
+    try (TableEngine engine = new TableEngine(model, weights);
+        OrtSession session = runtime.createSession(file.toString());
+        OnnxTensor input = OnnxTensor.createTensor(runtime, rows);
+        OrtSession.Result result = session.run(Map.of("rows", input))) {
+      for (int r = 0; r < rows.length; r++) {
+        float[] ours = {Float.isNaN(rows[r][0]) ? Pieces.MISSING : rows[r][0]};
+        assertThat(engine.predict(ours)[1])
+            .isCloseTo(((float[][]) result.get(0).getValue())[r][1], within(1e-5));
       }
     }
   }

@@ -25,6 +25,8 @@ public final class HeadSumsReview {
             : "The coordinator sees this site's own sums: there is no secure aggregation.",
         noisy
             ? "This site clips each record's part of them, whatever the coordinator sends, and the job's epsilon covers them."
-            : "The sums have no noise. They show the vector of a record that is alone in its class, and can reveal others. A vector can betray its text or image.");
+            : job.data().features() != null
+                ? "The sums have no noise. A row's vector is its columns. Each sum of a class, a value or a stretch of a number is of no row, or of at least policy.least-cell rows. Combinations of columns are not checked, and a site with fewer rows than the model has weights can reveal its rows."
+                : "The sums have no noise. They show the vector of a record that is alone in its class, and can reveal others. A vector can betray its text or image.");
   }
 }

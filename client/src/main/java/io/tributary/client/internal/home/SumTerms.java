@@ -79,7 +79,9 @@ public record SumTerms(
         ConfigReader.toCanonicalJson(
             List.of(
                 job.seed(),
-                job.model().base().digest(),
+                job.model().base() == null
+                    ? job.data().label().name()
+                    : job.model().base().digest(),
                 Exchanges.areAllOf(job)
                     ? ""
                     : Objects.toString(job.model().initialWeights(), ""))));

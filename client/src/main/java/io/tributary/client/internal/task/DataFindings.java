@@ -11,12 +11,16 @@ import io.tributary.client.train.DataForJob;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.PrivateData;
 import io.tributary.client.train.TaskRefusedException;
+import io.tributary.client.train.internal.data.CoarseRows;
 import io.tributary.client.train.internal.data.Dataset;
 import io.tributary.client.train.internal.data.Datasets;
+import io.tributary.client.train.internal.data.Split;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * What a site's owner should know of its data under a job. {@code client data} and {@code simulate}
@@ -40,6 +44,23 @@ public final class DataFindings {
       return problems.stream().filter(problem -> problem.severity() == Severity.WARNING).toList();
     } catch (TaskRefusedException toldByTheSimulation) {
       return List.of();
+    }
+  }
+
+  /**
+   * Returns a table's rows as a site with this least cell would sum them, if the job has exact
+   * sums.
+   */
+  public static Optional<CoarseRows> coarseRows(JobSpec job, SiteData data, int leastCell) {
+    try {
+      return Exchanges.areIn(job)
+              && !job.protectsRecords()
+              && job.data().features() != null
+              && Datasets.atSite(job, data, true).split() instanceof Split.OfRows rows
+          ? Optional.of(new CoarseRows(rows.scaled(), rows.training(), leastCell))
+          : Optional.empty();
+    } catch (TaskRefusedException toldByThePlan) {
+      return Optional.empty();
     }
   }
 

@@ -323,7 +323,7 @@ public final class TaskAdmission implements JobExaminer {
         }
         check = checked.check();
         obstacle =
-            checked.tooManySteps()
+            checked.isOverLimit()
                 ? Obstacle.OBSTACLE_LIMIT
                 : checked.kind() == Kind.READING ? Obstacle.OBSTACLE_PASSING : obstacle;
         LOG.info(
@@ -425,8 +425,8 @@ public final class TaskAdmission implements JobExaminer {
 
   /** The answer to {@code job check}, with what it means for a run. */
   private record Checked(SiteCheck check, Kind kind, RuntimeException refusalOrNull) {
-    boolean tooManySteps() {
-      return refusalOrNull != null && Outlook.TOO_MANY_STEPS.isThatOf(refusalOrNull);
+    boolean isOverLimit() {
+      return refusalOrNull != null && Outlook.OVER_LIMIT.isThatOf(refusalOrNull);
     }
 
     boolean preparing() {
@@ -667,6 +667,6 @@ public final class TaskAdmission implements JobExaminer {
   }
 
   private static void refuseSteps(String reason) {
-    throw new TaskRefusedException(reason, Outlook.TOO_MANY_STEPS.cause(null));
+    throw new TaskRefusedException(reason, Outlook.OVER_LIMIT.cause(null));
   }
 }

@@ -13,6 +13,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.TaskJobs;
 import io.tributary.common.job.internal.ShownState;
+import io.tributary.common.older.EarlierDefaults;
 import io.tributary.common.older.StatedTimes;
 import io.tributary.common.program.AnalysisProgram;
 import io.tributary.common.receipts.Pseudonyms;
@@ -255,7 +256,14 @@ public final class ServedJobs implements Jobs {
     JobFit.require(job, limits, options.usableDiskBytes().getAsLong(), ports.remote());
   }
 
-  private JobRow add(Submission given, String submitter) {
+  private JobRow add(Submission sent, String submitter) {
+    // The plain YAML of a table comes without the fallbacks that a command would add.
+    Submission given =
+        sent.stated()
+            .filter(
+                any -> sent.job().data().features() != null && sent.withoutStatedKeys().isPlain())
+            .map(stated -> EarlierDefaults.withFallbacks(stated, sent.job()))
+            .orElse(sent);
     JobSpec submitted = given.job();
     // This comes first, because a submitter who got no answer asks again and must hear just this.
     if (ledger.jobNamed(submitted.name()).isPresent()) {

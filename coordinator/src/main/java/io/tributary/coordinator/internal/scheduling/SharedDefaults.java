@@ -149,7 +149,7 @@ final class SharedDefaults {
       return Optional.empty();
     }
     Optional<JobSpec> found =
-        row.spec().model().base() != null
+        Submission.hasDefaults(row.spec())
             ? polled(row, submission)
             : Optional.of(choice(submission));
     if (found.isEmpty()) {

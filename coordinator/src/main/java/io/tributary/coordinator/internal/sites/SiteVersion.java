@@ -13,6 +13,7 @@ import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.ChatFormat;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.VisionRules;
+import io.tributary.common.older.OlderTables;
 import io.tributary.common.program.AnalysisProgram;
 import io.tributary.common.wire.Caller;
 import io.tributary.coordinator.ledger.JobRow;
@@ -69,6 +70,10 @@ public record SiteVersion(List<String> capabilities) {
               "ModernBERT and CamemBERT without PyTorch",
               job -> PyTorchEncoders.isNative(job.model().base())),
           new Need(Caller.MIN_PASSES, TunedDefaults::spreadsPasses),
+          new Need(
+              Caller.TABLES_2,
+              "knots, unseen values and solved models of tables",
+              OlderTables::lack),
           new Need(Caller.NOISY_HEADS, "local.head: noisy", Exchanges::areNoisy),
           new Need(Caller.SOLVED_HEADS, "local.head: solved", Exchanges::areIn),
           new Need(

@@ -1,5 +1,6 @@
 package io.tributary.client.train.internal.data;
 
+import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.TrainingTask;
@@ -14,11 +15,14 @@ import io.tributary.training.TrainingResult;
 import io.tributary.training.examples.ContinuedExamples;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.UnitedExamples;
+import io.tributary.training.frozen.HeadVectors;
 import io.tributary.training.frozen.OwnClasses;
 import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.TableEngine;
+import io.tributary.training.table.TableSums;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 
 /** A training set and a validation set, in the form that one of the two engines reads. */
@@ -51,6 +55,23 @@ public sealed interface Split {
       float[] weights,
       BiConsumer<Long, Long> progress,
       Runnable checkNotCancelled);
+
+  /**
+   * Returns the exact sums of one exchange of a job that solves its head.
+   *
+   * @param leastCell the fewest rows of a table in any sum
+   * @param progress is told how many records are done, and of how many
+   */
+  long[] headSums(
+      TrainingEngine engine,
+      JobSpec job,
+      float[] weights,
+      boolean census,
+      int leastCell,
+      BiConsumer<Long, Long> progress);
+
+  /** Returns a number that changes if the records of the sums do. */
+  long fingerprint(JobSpec job);
 
   /** Appends another site's split for the same job. */
   Split plus(Split other);
@@ -144,6 +165,55 @@ public sealed interface Split {
     }
 
     @Override
+    public long[] headSums(
+        TrainingEngine engine,
+        JobSpec job,
+        float[] weights,
+        boolean census,
+        int leastCell,
+        BiConsumer<Long, Long> progress) {
+      CoarseRows coarse = coarse(leastCell);
+      ScaledRows rows = coarse.rows();
+      long total = (long) rows.count() + heldOut.count();
+      return new TableSums(scaled, job.local().classWeights())
+          .exact(
+              weights,
+              rows,
+              coarse.smallClasses(),
+              heldOut,
+              census,
+              done -> progress.accept(done, total))
+          .words();
+    }
+
+    /** Returns the training rows as they may enter exact sums, or refuses if too few are left. */
+    public CoarseRows coarse(int leastCell) {
+      CoarseRows coarse = new CoarseRows(scaled, training, leastCell);
+      Optional<String> refusal = coarse.refusal();
+      if (refusal.isPresent()) {
+        throw new TaskRefusedException(refusal.get(), Outlook.OVER_LIMIT.cause(null));
+      }
+      return coarse;
+    }
+
+    /** Hashes the rows on both sides, in any order. */
+    @Override
+    public long fingerprint(JobSpec job) {
+      ScaledRows all = training.plus(heldOut);
+      float[] row = new float[scaled.inputs() + 1];
+      long sum = 0;
+      for (int i = 0; i < all.count(); i++) {
+        all.source().read(i, row);
+        long hash = i < training.count() ? 1 : 2;
+        for (float value : row) {
+          hash = Long.rotateLeft((hash + Float.floatToIntBits(value)) * 0x9E3779B97F4A7C15L, 31);
+        }
+        sum += hash;
+      }
+      return sum;
+    }
+
+    @Override
     public Split plus(Split other) {
       OfRows rows = (OfRows) other;
       return new OfRows(scaled, training.plus(rows.training), heldOut.plus(rows.heldOut));
@@ -210,6 +280,25 @@ public sealed interface Split {
       return engine
           .use(job)
           .evaluate(weights, examples, done -> progress.accept(done, total), checkNotCancelled);
+    }
+
+    @Override
+    public long[] headSums(
+        TrainingEngine engine,
+        JobSpec job,
+        float[] weights,
+        boolean census,
+        int leastCell,
+        BiConsumer<Long, Long> progress) {
+      long total = (long) examples.trainingCount() + examples.heldOut().count();
+      return engine
+          .use(job)
+          .headSums(weights, examples, census, done -> progress.accept(done, total));
+    }
+
+    @Override
+    public long fingerprint(JobSpec job) {
+      return HeadVectors.fingerprint(job.model().textConfig(), examples);
     }
 
     @Override

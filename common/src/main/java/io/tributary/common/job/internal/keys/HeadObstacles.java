@@ -14,12 +14,15 @@ import io.tributary.common.job.DataRules;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.ModelSpec;
 import io.tributary.common.job.RoundRules;
+import io.tributary.common.model.ModelConfig;
+import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TuningRules;
 import java.util.Optional;
 
 /** What rules out a solved head, whatever {@code local.head} says. */
 public record HeadObstacles(
     ModelSpec model,
+    ModelConfig config,
     DataRules data,
     RoundRules round,
     UpdateRules update,
@@ -32,6 +35,7 @@ public record HeadObstacles(
         ? Optional.of("the job has no rounds")
         : new HeadObstacles(
                 job.model(),
+                job.modelConfig(),
                 job.data(),
                 job.round(),
                 job.update(),
@@ -44,12 +48,19 @@ public record HeadObstacles(
 
   /** Returns the first one, in words that can follow "because". */
   public Optional<String> first() {
-    int size =
-        model.base() == null
-            ? 0
-            : LastLayer.of(model.textConfig()).map(last -> last.shape().size()).orElse(0);
+
+    int size = LastLayer.of(config).map(last -> last.shape().size()).orElse(0);
     String why = null;
-    if (size == 0) {
+    if (config instanceof TableConfig && (size == 0 || size > HeadShape.MAX_HELD)) {
+      why =
+          size == 0
+              ? "only a linear model of a table's columns is solved"
+              : "it has %s weights, and at most %s are solved for a table"
+                  .formatted(size, HeadShape.MAX_HELD);
+    } else if (config instanceof TableConfig table
+        && table.features().stream().anyMatch(feature -> feature.scale() != null)) {
+      why = "a column has scale: site";
+    } else if (size == 0) {
       why =
           model.base() != null && model.base().classifier()
               ? "solving would discard the checkpoint's own head"
@@ -75,7 +86,9 @@ public record HeadObstacles(
           aggregation.rule() instanceof WeightedMean
               ? "a stated aggregation has bounds unless max-share and max-norm-ratio are none, and the sums of a solve cannot be bounded"
               : needsUpdates("aggregation.rule " + aggregation.name());
-    } else if (data.augment() != null && model.tuning().kind() == TuningRules.Kind.HEAD_ONLY) {
+    } else if (data.augment() != null
+        && model.base() != null
+        && model.tuning().kind() == TuningRules.Kind.HEAD_ONLY) {
       why = "data.augment changes the vectors in every step";
     }
     return Optional.ofNullable(why);

@@ -1,0 +1,105 @@
+package io.tributary.cli.job;
+
+import io.tributary.common.config.Word;
+import io.tributary.common.model.Feature;
+import java.math.BigDecimal;
+import java.math.RoundingMode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.DoubleStream;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Drafts how a model reads a column of numbers. A job goes to every site, so it gets round numbers
+ * near the table's quantiles, and never these themselves.
+ */
+@NullMarked
+final class DraftedNumber {
+  /** A table with fewer rows for each column gets three knots in place of seven. */
+  private static final int ROWS_A_COLUMN = 30;
+
+  /** The rows beyond an outer knot, unless they are over a twentieth of all. */
+  private static final double ROWS_A_TAIL = 20;
+
+  private final double[] sorted;
+
+  DraftedNumber(ColumnProfile column) {
+    sorted =
+        column
+            .numbers()
+            .filter(number -> !column.missingCodes().contains(number))
+            .map(number -> Math.max(-Feature.MAX_NUMBER, Math.min(Feature.MAX_NUMBER, number)) + 0)
+            .toArray();
+  }
+
+  /** Returns the keys of a feature in a table with so many columns. */
+  String feature(int columns) {
+    double tail = Math.max(0.005, Math.min(0.04, ROWS_A_TAIL / sorted.length));
+    DoubleStream shares =
+        sorted.length < ROWS_A_COLUMN * columns
+            ? DoubleStream.of(0.05, 0.5, 0.95)
+            : DoubleStream.of(tail, 0.05, 0.25, 0.5, 0.75, 0.95, 1 - tail);
+    double[] exact = shares.map(this::quantile).distinct().toArray();
+    if (exact.length == 1) {
+      exact = DoubleStream.of(exact[0], usualException(exact[0])).sorted().toArray();
+    }
+    List<Double> knots = new ArrayList<>();
+    double gap = 0;
+    for (int i = 0; i < exact.length; i++) {
+      double room =
+          Math.min(
+              i == 0 ? Double.MAX_VALUE : exact[i] - exact[i - 1],
+              i == exact.length - 1 ? Double.MAX_VALUE : exact[i + 1] - exact[i]);
+      double knot = roundest(exact[i], room / 4);
+      gap = exact[i] <= quantile(0.5) ? knot : gap;
+      if (knots.isEmpty()
+          || (float) knot - knots.get(knots.size() - 1).floatValue() >= Float.MIN_NORMAL) {
+        knots.add(knot);
+      }
+    }
+    if (knots.size() == 1) { // the numbers differ by less than a model can tell
+      knots = List.of(Math.min(0, knots.get(0)) - 1, Math.max(0, knots.get(0)));
+    }
+    return "knots: %s, gap: %s".formatted(knots.stream().map(Word::of).toList(), Word.of(gap));
+  }
+
+  /**
+   * Returns the keys that scale a label. Noise and learning rates are made for a deviation of 1,
+   * which the extremes of a skewed label would not give.
+   */
+  String label() {
+    double low = quantile(0.005);
+    double high = quantile(0.995);
+    double[] bulk = DoubleStream.of(sorted).map(x -> Math.max(low, Math.min(high, x))).toArray();
+    double mean = DoubleStream.of(bulk).average().orElseThrow();
+    double deviation =
+        Math.sqrt(DoubleStream.of(bulk).map(x -> (x - mean) * (x - mean)).average().orElseThrow());
+    return deviation < 2 / Feature.MAX_NUMBER
+        ? ""
+        : ", mean: %s, deviation: %s"
+            .formatted(
+                Word.of(roundest(mean, deviation / 10)),
+                Word.of(roundest(deviation, deviation / 10)));
+  }
+
+  private double quantile(double share) {
+    return sorted[(int) Math.round(share * (sorted.length - 1))];
+  }
+
+  /** Returns the median of the other numbers in a column that is nearly constant. */
+  private double usualException(double usual) {
+    double[] others = DoubleStream.of(sorted).filter(number -> number != usual).toArray();
+    return others.length == 0 ? usual : others[others.length / 2];
+  }
+
+  /** Returns the number with the fewest digits within a distance. It is never beyond the bounds. */
+  private static double roundest(double number, double within) {
+    BigDecimal exact = new BigDecimal(Float.toString((float) number));
+    for (int places = -15; ; places++) {
+      double rounded = exact.setScale(places, RoundingMode.HALF_EVEN).doubleValue();
+      if (Math.abs(rounded - exact.doubleValue()) <= within) {
+        return rounded;
+      }
+    }
+  }
+}

@@ -1,0 +1,112 @@
+package io.tributary.client.train.internal.data;
+
+import io.tributary.client.data.internal.files.DataErrors;
+import io.tributary.common.analysis.Verdict;
+import io.tributary.common.model.TableConfig;
+import io.tributary.training.table.ScaledRows;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+
+/**
+ * A site's training rows as they may enter exact sums. The sum over a class, a value or a piece
+ * that few rows have would show these rows, so each is left with no row or with enough.
+ */
+public final class CoarseRows {
+  /** That of a site whose policy states none. */
+  public static final int DEFAULT_LEAST_CELL = 10;
+
+  private final TableConfig model;
+  private final ScaledRows all;
+  private final int leastCell;
+  private final BitSet smallClasses = new BitSet();
+  private final int classesLeft;
+  private final int[] kept;
+  private final List<RareCells> columns;
+
+  /** Counts the rows. A least cell of 1 changes none. */
+  public CoarseRows(TableConfig model, ScaledRows all, int leastCell) {
+    this.model = model;
+    this.all = all;
+    this.leastCell = leastCell;
+    float[] row = new float[model.inputs() + 1];
+    int[] labels = new int[all.count()];
+    List<String> classes = model.label().classes();
+    int[] counts = new int[classes == null ? 0 : classes.size()];
+    for (int i = 0; classes != null && leastCell > 1 && i < labels.length; i++) {
+      all.source().read(i, row);
+      labels[i] = (int) row[model.inputs()];
+      counts[labels[i]]++;
+    }
+    for (int label = 0; label < counts.length; label++) {
+      smallClasses.set(label, Verdict.isSmall(counts[label], leastCell));
+    }
+    classesLeft = (int) IntStream.of(counts).filter(count -> count >= leastCell).count();
+    kept = IntStream.range(0, labels.length).filter(i -> !smallClasses.get(labels[i])).toArray();
+    columns =
+        leastCell == 1
+            ? List.of()
+            : model.features().stream().map(feature -> RareCells.of(feature, leastCell)).toList();
+    for (int i = 0; !columns.isEmpty() && i < kept.length; i++) {
+      all.source().read(kept[i], row);
+      for (int f = 0; f < columns.size(); f++) {
+        columns.get(f).count(row[f]);
+      }
+    }
+    columns.forEach(RareCells::settle);
+  }
+
+  /** Returns the rows without those of small classes, and with their rare cells merged. */
+  public ScaledRows rows() {
+    return new ScaledRows(
+        kept.length,
+        (index, into) -> {
+          all.source().read(kept[index], into);
+          for (int f = 0; f < columns.size(); f++) {
+            into[f] = columns.get(f).merged(into[f]);
+          }
+        });
+  }
+
+  public BitSet smallClasses() {
+    return (BitSet) smallClasses.clone();
+  }
+
+  /** Says why too little is left. It names the rule and no class, so a coordinator may hear it. */
+  public Optional<String> refusal() {
+    boolean tooFew =
+        Verdict.isSmall(all.count(), leastCell)
+            || (!smallClasses.isEmpty() && (classesLeft < 2 || 2 * kept.length < all.count()));
+    return tooFew
+        ? Optional.of(
+            "exact sums need at least %d training rows%s, and this site has fewer: state local.head: trained or differential privacy, or let the site lower policy.least-cell"
+                .formatted(leastCell, smallClasses.isEmpty() ? "" : " of a class"))
+        : Optional.empty();
+  }
+
+  /** Says what is left out and merged, for the site's own eyes. */
+  public Optional<String> summary() {
+    List<String> merged =
+        IntStream.range(0, columns.size())
+            .filter(f -> columns.get(f).merges())
+            .mapToObj(f -> model.features().get(f).name())
+            .toList();
+    String classes =
+        smallClasses.isEmpty()
+            ? ""
+            : "leave out the %d rows of the classes %s"
+                .formatted(
+                    all.count() - kept.length,
+                    DataErrors.shown(
+                        smallClasses.stream().mapToObj(model.label().classes()::get).toList()));
+    String cells = merged.isEmpty() ? "" : "merge rare values in " + DataErrors.shown(merged);
+    return classes.isEmpty() && cells.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            "so that no exact sum is of fewer than %d rows (policy.least-cell), the sums %s"
+                .formatted(
+                    leastCell,
+                    classes + (classes.isEmpty() || cells.isEmpty() ? "" : ", and ") + cells));
+  }
+}
