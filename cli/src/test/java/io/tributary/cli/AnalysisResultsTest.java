@@ -85,10 +85,16 @@ class AnalysisResultsTest extends ExampleFederation {
   @Tag("slow")
   void treesAreScoredAndPredictDespiteMissingValues() throws IOException {
     String simulation = simulation("trees --label status --covariates =smoker,follow_up");
-    change("j.yaml", "# (trees: .)count: 100", "$1count: 2");
+    change("j.yaml", "tune: true", "tune: true, count: 2");
     assertThat(run(0, simulation))
         .contains(
-            "AUC", "lower 95%", "than the majority", "Feature importance", "--format xgboost");
+            "AUC",
+            "lower 95%",
+            "than the majority",
+            "Feature importance",
+            "chosen by the validation loss",
+            "Depths tried",
+            "--format xgboost");
     assertThat(directory.resolve("run/report.html"))
         .content()
         .contains("Calibration plot", "Learning curve", "DeLong")

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.AnalysisRules;
+import io.tributary.common.model.TreeRules;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -220,6 +221,113 @@ class DraftedAnalysisTest extends ExampleFederation {
     String draft = run(0, "job new --from ~t.csv --analysis logistic --label y");
     assertThat(covariates(draft)).containsExactly("a");
     assertThat(draft).contains("it seems to be the time until y");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"trees, price", "linear, price", "trees, dear", "logistic, dear"})
+  void areasThatOftenEqualEachOtherAreNoSurvivalTimes(String method, String label)
+      throws IOException {
+    Random random = new Random(4);
+    table(
+        "whole,above,rooms," + label,
+        400,
+        i -> {
+          int above = random.nextInt(60, 250);
+          int whole = above + (i % 3 == 0 ? random.nextInt(15, 80) : 0);
+          int price = whole + random.nextInt(200);
+          return "%s,%s,%s,%s"
+              .formatted(
+                  whole,
+                  above,
+                  whole / 15,
+                  label.equals("price") ? price : price / 300 > 0 ? 1 : 0);
+        });
+    assertThat(
+            covariates(run(0, "job new --from ~t.csv --analysis " + method + " --label " + label)))
+        .containsExactly("whole", "above", "rooms");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"balance, true", "futime, false"})
+  void treesKeepANumberThatIsSmallWithTheEventUnlessItIsNamedAsATime(String name, boolean kept)
+      throws IOException {
+    Random random = new Random(3);
+    table(
+        "discharge," + name + ",y",
+        400,
+        i ->
+            "%s,%s,%s"
+                .formatted(
+                    i % 7 < 3 ? "home" : "ward",
+                    i % 6 == 0 ? random.nextInt(10, 700) : random.nextInt(300, 6_000),
+                    i % 6 == 0 ? 1 : 0));
+    String draft = run(0, "job new --from ~t.csv --analysis trees --label y");
+    assertThat(covariates(draft).contains(name)).isEqualTo(kept);
+    assertThat(covariates(draft)).contains("discharge");
+    assertThat(draft).contains("by name, discharge may come after the outcome");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"5, 2, 6, 64", "751, 2, 3, 16", "50, 32, 2, 16"})
+  @Tag("slow")
+  void draftedTreesAreSmallerForManyColumnsOrClasses(int width, int classes, int depth, int bins)
+      throws IOException {
+    Random random = new Random(5);
+    table(
+        IntStream.range(0, width).mapToObj(c -> "x" + c + ",").collect(Collectors.joining()) + "y",
+        20 * classes,
+        i ->
+            random.doubles(width).mapToObj(x -> x + ",").collect(Collectors.joining())
+                + "c"
+                + i % classes);
+    AnalysisRules rules =
+        JobSpec.fromYaml(run(0, "job new --from ~t.csv --analysis trees --label y")).analysis();
+    assertThat(rules.covariates()).hasSize(width);
+    if (width > 200) {
+      assertThat(run(2, "job new --from ~t.csv --analysis table-one"))
+          .contains("752 columns", "takes 200", "--covariates");
+    }
+    assertThat(rules.trees())
+        .isEqualTo(TreeRules.builder().tune(true).maxDepth(depth).maxBins(bins).build());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, rmse", "3, accuracy"})
+  @Tag("slow")
+  void theTreesThatALinearDraftOffersScoreATestSetAsEvaluateDoes(int classes, String score)
+      throws IOException {
+    Random random = new Random(6);
+    IntFunction<String> row =
+        i -> {
+          double x = random.nextDouble();
+          double y = 2 * x + random.nextDouble();
+          return (i % 11 == 0 ? "none" : x) + "," + (classes == 1 ? y : "c" + (int) y);
+        };
+    table("x,y", 60, row);
+    Files.move(directory.resolve("t.csv"), directory.resolve("test.csv"));
+    table("x,y", 200, row);
+    String reading = " --missing-values none";
+    String offer =
+        run(0, "job new --from ~t.csv --label y --sites 3 --out ~j.yaml" + reading)
+            .lines()
+            .filter(line -> line.contains("--analysis trees"))
+            .findFirst()
+            .orElseThrow();
+    run(0, offer.substring(offer.indexOf("job new")));
+    change("j-trees.yaml", "max-depth: 6", "max-depth: 2, count: 2");
+    String simulation = "simulate --job ~j-trees.yaml --data ~t.csv --sites 3" + reading;
+    JsonNode simulated = json(simulation + " --test ~test.csv --out ~run");
+    JsonNode evaluated = json("evaluate --model ~run --data ~test.csv" + reading);
+    assertThat(simulated.get("testLoss").asDouble())
+        .isPositive()
+        .isCloseTo(evaluated.get("loss").asDouble(), within(1e-9));
+    assertThat(simulated.at("/testScores/" + score).asDouble())
+        .isPositive()
+        .isCloseTo(evaluated.get(score).asDouble(), within(1e-9));
+    assertThat(simulated.at("/analysis/findings/tuning/iterations").asInt()).isEqualTo(2);
+    assertThat(simulated.get("warnings")).isEmpty();
+    assertThat(run(0, simulation + " --test ~t.csv --out ~run"))
+        .contains("200 of its 200 rows are also in the sites' data");
   }
 
   private static List<String> covariates(String draft) {

@@ -39,6 +39,7 @@ import io.tributary.coordinator.internal.scheduling.ServedJobs;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.job.Pace;
 import io.tributary.coordinator.ledger.MemoryLedger;
+import io.tributary.coordinator.store.StoredFallbacks;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -412,6 +413,30 @@ class LostSitesTest {
           .contains(site.equals("old") ? AnalysisFormat.V2 : AnalysisFormat.V3);
     }
     assertThat(old.trainings()).isOne();
+  }
+
+  @Test
+  void treesAreTunedUnlessOneOfTheirSitesIsOlderAndThenTheJobSaysSo() {
+    serve("new", "old");
+    Site unusedNew = new Site("new", Caller.CAPABILITIES, null);
+    Site old =
+        new Site(
+            "old",
+            Caller.CAPABILITIES.stream().filter(each -> !each.equals(Caller.ANALYSES_4)).toList(),
+            null);
+    String job =
+        "{name: %s, round: {cohort: 1}, analysis: {method: trees, sites: [%1$s], outcome: y, covariates: [{name: c, values: [a, other]%s}]%s}}";
+    for (String site : List.of("old", "new")) {
+      JobSpec tuned =
+          JobSpec.fromYaml(job.formatted(site, ", unseen: other", ", trees: {tune: true}"));
+      now(core.jobs().submit(tuned, "operator lead"));
+      timer.advance(10_000);
+      assertThat(ledger.jobNamed(site).orElseThrow().spec())
+          .isEqualTo(site.equals("old") ? JobSpec.fromYaml(job.formatted(site, "", "")) : tuned);
+    }
+    assertThat(old.trainings()).isOne();
+    assertThat(new StoredFallbacks(home).note(ledger.jobNamed("old").orElseThrow()).orElseThrow())
+        .contains("analysis.trees.tune", "analysis.covariates", "older release at old");
   }
 
   @Test

@@ -12,7 +12,6 @@ import io.tributary.common.config.Word;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.AnalysisRules.Method;
 import io.tributary.common.model.KebabCase;
-import io.tributary.common.model.TreeRules;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -30,11 +29,17 @@ final class AnalysisDraft {
   /** So few whole numbers may be the codes of a category. */
   private static final int MOST_CODES = 5;
 
+  // The bounds of a job, which a draft must not exceed.
+  private static final int MAX_CLASSES = 100;
+  private static final int MAX_COLUMNS = 200;
+  private static final int MAX_COLUMNS_OF_TREES = 2_000;
+
   private final Table table;
   private final AnalysisOptions asked;
   private final DraftColumns columns;
   private final List<ColumnProfile> unused;
   private final List<String> lines = new ArrayList<>();
+  private Optional<String> eventValue = Optional.empty();
 
   AnalysisDraft(Table table, AnalysisOptions asked, Consumer<DataProblem> warnings) {
     this.table = table;
@@ -93,7 +98,9 @@ final class AnalysisDraft {
                             Objects.toString(label, "") + " " + asked.method, "analysis")),
                 asked.method,
                 String.join("\n  ", lines));
-    String job = new DraftSites(table, asked.method, siteColumn, sites).complete(head);
+    String job =
+        new DraftSites(table, asked.method, siteColumn, sites)
+            .complete(asked.method == Method.TREES ? DraftTrees.complete(head) : head);
     JobSpec unusedValid = JobSpec.fromYaml(job);
     return job;
   }
@@ -107,16 +114,18 @@ final class AnalysisDraft {
   private void trees(ColumnProfile label) {
     if (isBinary(label) || asked.event != null) {
       event("outcome", label);
-    } else if (label.isNumber()) {
+    } else if (label.holdsAmounts() || (label.isNumber() && !label.isCategory(MAX_CLASSES))) {
       number("outcome", label);
       codes(label).ifPresent(lines::add);
+    } else if (label.isCategory(MAX_CLASSES)) {
+      lines.add(
+          "outcome: {name: %s, values: %s}"
+              .formatted(shortForm(label), JobDraft.words(ColumnRoles.levels(label))));
     } else {
-      lines.add("outcome: " + category(label));
+      throw columns.refused(
+          "has %s different values in %s, but trees predict a number or 2 to %s classes, with five rows a class on average: name another --label"
+              .formatted(label.values().size(), label.name(), MAX_CLASSES));
     }
-    TreeRules usual = TreeRules.DEFAULT;
-    lines.add(
-        "# trees: {count: %s, max-depth: %s, learning-rate: %s, validation: %s}  # the defaults: docs/reference/trees.md"
-            .formatted(usual.count(), usual.maxDepth(), usual.learningRate(), usual.validation()));
   }
 
   private void model(ColumnProfile label) {
@@ -144,8 +153,23 @@ final class AnalysisDraft {
       listed("covariates", chosen, Map.of());
       return;
     }
-    Map<Integer, String> later = LaterColumns.among(unused, outcome, time, columns.rows());
+    Map<Integer, String> later =
+        LaterColumns.among(unused, outcome, time, eventValue, asked.method, columns.rows());
+    List<String> doubtful =
+        unused.stream()
+            .filter(
+                column ->
+                    !later.containsKey(column.index()) && LaterColumns.isNamedAsOutcome(column))
+            .filter(column -> UnfitColumns.reason(column).isEmpty())
+            .map(column -> OneLine.of(column.name()))
+            .toList();
     listed("covariates", chosen, later);
+    if (!doubtful.isEmpty()) {
+      lines.add(
+          JobDraft.WARNING
+              + "by name, %s may come after the outcome: take out what is not known when you predict"
+                  .formatted(String.join(", ", doubtful)));
+    }
     lines.add(
         (later.isEmpty()
                 ? JobDraft.ASSUMED
@@ -303,6 +327,7 @@ final class AnalysisDraft {
     }
     EventChoice choice = EventChoice.of(column, asked);
     lines.add(key + ": " + category(column, choice.levels()));
+    eventValue = Optional.of(choice.levels().get(1));
     choice.remark().ifPresent(lines::add);
   }
 
@@ -362,6 +387,13 @@ final class AnalysisDraft {
               + key
               + (later.isEmpty() ? "" : " and known at the baseline")
               + ": name some by --covariates");
+    }
+    long count = entries.stream().filter(line -> line.startsWith("- ")).count();
+    int max = asked.method == Method.TREES ? MAX_COLUMNS_OF_TREES : MAX_COLUMNS;
+    if (count > max) {
+      throw columns.refused(
+          "has %s columns for analysis.%s, but the method %s takes %s: name fewer by --covariates"
+              .formatted(count, key, asked.method, max));
     }
     lines.add(key + ":");
     entries.forEach(line -> lines.add("  " + line));

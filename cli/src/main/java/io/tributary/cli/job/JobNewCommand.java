@@ -9,6 +9,7 @@ import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.data.DataFormat;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.DataSource;
+import io.tributary.client.data.Table;
 import io.tributary.client.data.TextCorpus;
 import io.tributary.client.sources.ImageCorpus;
 import io.tributary.common.config.OneLine;
@@ -182,8 +183,9 @@ final class JobNewCommand extends Verb {
         label != null,
         "--label is missing: name the column to predict, or for texts their column by --text");
     String job;
-    if (from != null) {
-      job = JobDraft.of(tables.read(from), label, name, sites, this::warn);
+    Table table = from == null ? null : tables.read(from);
+    if (table != null) {
+      job = JobDraft.of(table, label, name, sites, this::warn);
     } else {
       JobReader jobs =
           remote.isAsked(tables.config)
@@ -211,12 +213,17 @@ final class JobNewCommand extends Verb {
                   ? (int) found.sites().stream().filter(site -> site.loss() != null).count()
                   : sites);
     }
-    return write(
-        job,
-        "its numbers and values come from "
-            + (from == null ? "the sites' tables." : "your table.")
-            + System.lineSeparator()
-            + JobDraft.FOR_EFFECTS);
+    int exitCode =
+        write(
+            job,
+            "its numbers and values come from "
+                + (from == null ? "the sites' tables." : "your table.")
+                + System.lineSeparator()
+                + JobDraft.FOR_EFFECTS);
+    if (out != null && table != null && !table.holdsPictures()) {
+      NextSteps.offerTrees(out(), commandLine().getParseResult(), out);
+    }
+    return exitCode;
   }
 
   /** A wide table is one of measurements, unless the command asks for a pretrained model. */

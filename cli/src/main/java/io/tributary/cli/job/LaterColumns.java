@@ -1,6 +1,7 @@
 package io.tributary.cli.job;
 
 import io.tributary.common.config.OneLine;
+import io.tributary.common.model.AnalysisRules.Method;
 import java.util.Arrays;
 import java.util.DoubleSummaryStatistics;
 import java.util.HashMap;
@@ -8,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.DoublePredicate;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
@@ -17,6 +19,9 @@ import org.jspecify.annotations.NullMarked;
  * Finds the columns that may have been recorded after the baseline, such as the time and status of
  * a second endpoint. A model that adjusts for them gives false effects. It looks at evenly spaced
  * rows, and at names only where those show nothing.
+ *
+ * <p>The rules for times need survival data: a follow-up, or an event and a time until it. Areas,
+ * doses and balances also equal one another, and grow together.
  */
 @NullMarked
 final class LaterColumns {
@@ -53,7 +58,7 @@ final class LaterColumns {
     }
 
     boolean mayBeTime() {
-      return column.isNumber()
+      return column.holdsAmounts()
           && column.distinctNumbers() >= MIN_TIMES
           && column.amounts().getMin() >= 0;
     }
@@ -103,28 +108,60 @@ final class LaterColumns {
    * Returns the reason for each doubtful column, by its index.
    *
    * @param time the follow-up or the exposure, if the analysis has one
+   * @param event the value that is the event, if the outcome has two
    */
   static Map<Integer, String> among(
       List<ColumnProfile> columns,
       ColumnProfile outcome,
       Optional<ColumnProfile> time,
+      Optional<String> event,
+      Method method,
       int tableRows) {
     LaterColumns found = new LaterColumns(columns, outcome, tableRows);
-    time.map(found::sample).ifPresentOrElse(found::compareWithFollowUp, found::findTimes);
+    if (time.isPresent()) {
+      found.compareWithFollowUp(found.sample(time.get()));
+    } else if (method == Method.LOGISTIC) {
+      found.findTimes(
+          each -> isNamedAsTime(each) || found.isShorterWithEvent(each, event.orElseThrow()));
+    } else if (event.isPresent()) {
+      // A number that is smaller with the event is just what a predictor looks for.
+      found.findTimes(LaterColumns::isNamedAsTime);
+    }
     Optional<LabelLeakage> leakage =
         Optional.of(outcome)
             .filter(
                 label -> label.isCategory() && (!label.isNumber() || label.values().size() == 2))
             .map(label -> new LabelLeakage(label, false, tableRows));
     for (Sample each : found.candidates) {
-      String name = UnfitColumns.words(each.column.name());
       if (leakage.filter(test -> test.isIn(each.column)).isPresent()) {
         found.note(each, "it gives " + found.outcome.name() + " away");
-      } else if (LATER_NAME.matcher(name).matches() && !EARLIER_NAME.matcher(name).matches()) {
+      } else if (method != Method.TREES && isNamedAsOutcome(each.column)) {
         found.note(each, "its name suggests an outcome");
       }
     }
     return found.reasons;
+  }
+
+  static boolean isNamedAsOutcome(ColumnProfile column) {
+    String name = UnfitColumns.words(column.name());
+    return LATER_NAME.matcher(name).matches() && !EARLIER_NAME.matcher(name).matches();
+  }
+
+  private static boolean isNamedAsTime(Sample sample) {
+    return ColumnRoles.TIME.suits(sample.column) || isNamedAsOutcome(sample.column);
+  }
+
+  /**
+   * Events come before censoring. Who has none may be followed only briefly, so the sign is weak.
+   */
+  private boolean isShorterWithEvent(Sample time, String event) {
+    double[] shortness = DoubleStream.of(ranks(time.cells)).map(rank -> -rank).toArray();
+    double[] values = outcome.column.sample(rows, false);
+    int place = outcome.column.values().indexOf(event);
+    return isStrong(
+        DoubleStream.of(values).map(x -> Double.isNaN(x) ? x : x == place ? 1 : 0).toArray(),
+        shortness,
+        0);
   }
 
   /** Returns the time of another endpoint, if the event seems to belong to that one. */
@@ -196,11 +233,13 @@ final class LaterColumns {
   }
 
   /** The times of endpoints show in a table even if the analysis uses none. */
-  private void findTimes() {
+  private void findTimes(Predicate<Sample> isTime) {
     List<Sample> times = candidates.stream().filter(Sample::mayBeTime).limit(MAX_PAIRED).toList();
     for (Sample last : times) {
       for (Sample first : times) {
-        if (first.column.index() != last.column.index() && endsWith(first, last)) {
+        if (first.column.index() != last.column.index()
+            && endsWith(first, last)
+            && (isTime.test(first) || isTime.test(last))) {
           note(first, "it often equals " + last.name() + ", as the times of two endpoints do");
           note(last, "it often equals " + first.name() + ", as the times of two endpoints do");
           compareWithFollowUp(last);
@@ -209,7 +248,7 @@ final class LaterColumns {
       }
     }
     times.stream()
-        .filter(this::endsAtOutcome)
+        .filter(each -> endsAtOutcome(each) && isTime.test(each))
         .forEach(each -> note(each, "it seems to be the time until " + outcome.name()));
   }
 

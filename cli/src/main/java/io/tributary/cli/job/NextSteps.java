@@ -21,6 +21,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParseResult;
 
 /** What one does when a job has ended: commands that are ready to be copied. */
 public final class NextSteps {
@@ -89,6 +91,36 @@ public final class NextSteps {
               .formatted(command(), word(shown(out))));
     }
     return lines;
+  }
+
+  /**
+   * Offers trees after the draft of a linear model.
+   *
+   * @param asked the options of that {@code job new}, which say how its table is read
+   */
+  static void offerTrees(PrintWriter out, ParseResult asked, Path draft) {
+    List<String> words = new ArrayList<>(List.of("job", "new"));
+    for (OptionSpec option : asked.matchedOptionsSet()) {
+      if (!List.of("--out", "--name").contains(option.longestName())) {
+        for (String value : option.originalStringValues()) {
+          words.addAll(
+              option.arity().max() == 0
+                  ? List.of(option.longestName() + (value.equals("false") ? "=false" : ""))
+                  : value.startsWith("-")
+                      ? List.of(option.longestName() + "=" + value)
+                      : List.of(option.longestName(), value));
+        }
+      }
+    }
+    String name = draft.getFileName().toString().replaceFirst("\\.ya?ml$", "") + "-trees.yaml";
+    words.addAll(List.of("--analysis", "trees", "--out", draft.resolveSibling(name).toString()));
+    out.println(
+        "Boosted trees also learn how columns interact, but reveal more of the rows. To draft them:");
+    out.println(
+        "  "
+            + command()
+            + " "
+            + words.stream().map(NextSteps::word).collect(Collectors.joining(" ")));
   }
 
   private static List<String> useTrees(JobSpec job, Path models) {

@@ -21,8 +21,11 @@ public enum AnalysisFormat {
   V2(2),
   /** For curves: counts as at risk only those who are followed beyond a time. */
   V3(3),
-  /** For trees: has {@code unseen}. */
+  /** For trees: has {@code unseen} and {@code tune}, and takes more covariates and classes. */
   V4(4);
+
+  private static final int MAX_COVARIATES_IN_V1 = 200;
+  private static final int MAX_CLASSES_IN_V1 = 20;
 
   private final int number;
   private final String program;
@@ -67,7 +70,15 @@ public enum AnalysisFormat {
 
   private static boolean needsV4(AnalysisRules rules) {
     return rules.method() == Method.TREES
-        && rules.covariates().stream().anyMatch(each -> each.unseen() != null);
+        && (rules.trees().tune() != null
+            || isTooLargeForV1(rules)
+            || rules.covariates().stream().anyMatch(each -> each.unseen() != null));
+  }
+
+  /** Whether trees have more covariates or classes than sites without format 4 take. */
+  public static boolean isTooLargeForV1(AnalysisRules trees) {
+    return trees.covariates().size() > MAX_COVARIATES_IN_V1
+        || trees.outcome().levels().size() > MAX_CLASSES_IN_V1;
   }
 
   private static boolean hasKeysOfV2(AnalysisRules rules) {

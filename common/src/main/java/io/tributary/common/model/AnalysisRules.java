@@ -58,6 +58,7 @@ public record AnalysisRules(
     Boolean proportionalHazardsTest) {
 
   private static final int MAX_COLUMNS = 200;
+  private static final int MAX_COVARIATES_OF_TREES = 2_000;
   private static final int USUAL_LEAST_CELL = 10;
 
   /** What is computed, with the keys that it needs and those that it may have. */
@@ -320,10 +321,14 @@ public record AnalysisRules(
     trees = trees == null && method == Method.TREES ? TreeRules.DEFAULT : trees;
 
     covariates =
-        listed("covariates", covariates, method == Method.COX || method == Method.TREES ? 1 : 0);
-    columns = listed("columns", columns, 1);
-    complete = listed("complete", complete, 0);
-    interactions = pairs(listed("interactions", interactions, 0), covariates);
+        listed(
+            "covariates",
+            covariates,
+            method == Method.COX || method == Method.TREES ? 1 : 0,
+            method == Method.TREES ? MAX_COVARIATES_OF_TREES : MAX_COLUMNS);
+    columns = listed("columns", columns, 1, MAX_COLUMNS);
+    complete = listed("complete", complete, 0, MAX_COLUMNS);
+    interactions = pairs(listed("interactions", interactions, 0, MAX_COLUMNS), covariates);
     Stream.of(columns, method == Method.TREES ? covariates : null)
         .filter(Objects::nonNull)
         .flatMap(List::stream)
@@ -387,11 +392,11 @@ public record AnalysisRules(
     return stated.stream().map(List::copyOf).toList();
   }
 
-  private static <T> List<T> listed(String key, List<T> stated, int least) {
+  private static <T> List<T> listed(String key, List<T> stated, int least, int max) {
     if (stated == null) {
       return null;
     }
-    Checks.range("the number of analysis." + key, stated.size(), least, MAX_COLUMNS);
+    Checks.range("the number of analysis." + key, stated.size(), least, max);
     stated.forEach(entry -> Checks.required("an entry of analysis." + key, entry));
     return List.copyOf(stated);
   }

@@ -6,12 +6,13 @@ import java.util.Objects;
 /**
  * The {@code analysis.trees} block of a job: docs/reference/trees.md.
  *
- * @param count boosting iterations
+ * @param count boosting iterations; with {@code tune}, the most
  * @param lambda L2 regularisation of leaf values
  * @param gamma least gain of a split
  * @param minChildWeight least sum of Hessians in a leaf
  * @param validation share of the rows that is held out; null with a column
  * @param validationColumn holds 1 in the rows that are held out, and 0 in the others
+ * @param tune whether the validation loss chooses the depth and the iterations; null if not
  */
 public record TreeRules(
     Integer count,
@@ -22,17 +23,43 @@ public record TreeRules(
     Double minChildWeight,
     Integer maxBins,
     Double validation,
-    String validationColumn) {
+    String validationColumn,
+    Boolean tune) {
   /** Of a job that states none. */
   public static final TreeRules DEFAULT = builder().build();
 
+  /** Trees whose depth and iterations are as stated. */
+  public TreeRules(
+      Integer count,
+      Integer maxDepth,
+      Double learningRate,
+      Double lambda,
+      Double gamma,
+      Double minChildWeight,
+      Integer maxBins,
+      Double validation,
+      String validationColumn) {
+    this(
+        count,
+        maxDepth,
+        learningRate,
+        lambda,
+        gamma,
+        minChildWeight,
+        maxBins,
+        validation,
+        validationColumn,
+        null);
+  }
+
   /** Fills defaults and checks the bounds. */
   public TreeRules {
-    count = Objects.requireNonNullElse(count, 100);
+    tune = Boolean.TRUE.equals(tune) ? tune : null;
+    count = Objects.requireNonNullElse(count, tune == null ? 100 : 200);
     Checks.range("analysis.trees.count", count, 1, 5_000);
-    maxDepth = Objects.requireNonNullElse(maxDepth, 3);
+    maxDepth = Objects.requireNonNullElse(maxDepth, tune == null ? 3 : 6);
     Checks.range("analysis.trees.max-depth", maxDepth, 1, 10);
-    learningRate = Objects.requireNonNullElse(learningRate, 0.05);
+    learningRate = Objects.requireNonNullElse(learningRate, tune == null ? 0.05 : 0.1);
     Checks.range("analysis.trees.learning-rate", learningRate, 0.001, 1);
     lambda = Objects.requireNonNullElse(lambda, 1.0);
     Checks.range("analysis.trees.lambda", lambda, 0, 1e9);
@@ -46,6 +73,10 @@ public record TreeRules(
     if (validationColumn == null) {
       validation = Objects.requireNonNullElse(validation, 0.2);
       Checks.range("analysis.trees.validation", validation, 0, 0.5);
+      if (tune != null && validation == 0) {
+        throw new IllegalArgumentException(
+            "analysis.trees.validation is 0, but analysis.trees.tune chooses by the validation set: leave one of them out");
+      }
     } else {
       Checks.absent(
           "analysis.trees.validation", validation, "jobs without analysis.trees.validation-column");
@@ -71,6 +102,7 @@ public record TreeRules(
     private Integer maxBins;
     private Double validation;
     private String validationColumn;
+    private Boolean tune;
 
     private Builder() {}
 
@@ -119,6 +151,11 @@ public record TreeRules(
       return this;
     }
 
+    public Builder tune(Boolean tune) {
+      this.tune = tune;
+      return this;
+    }
+
     /** Makes the record, with the checks of its constructor. */
     public TreeRules build() {
       return new TreeRules(
@@ -130,7 +167,8 @@ public record TreeRules(
           minChildWeight,
           maxBins,
           validation,
-          validationColumn);
+          validationColumn,
+          tune);
     }
   }
 }

@@ -13,6 +13,7 @@ import io.tributary.common.masks.SummedValues;
 import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.model.TreeRules;
 import io.tributary.common.store.FloatFile;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -97,7 +98,9 @@ public record AnalysisProgram(JobSpec job) implements RoundProgram {
   /** A job in format 3 or 4 as sites without that format can run it; empty if there is none. */
   public static Optional<JobSpec> forOlderSites(JobSpec job) {
     if (job.analysis() != null && plan(job).has(AnalysisFormat.V4)) {
-      return Optional.of(Kinds.with(job, "analysis", earlierTrees(job.analysis())));
+      return AnalysisFormat.isTooLargeForV1(job.analysis())
+          ? Optional.empty()
+          : Optional.of(Kinds.with(job, "analysis", earlierTrees(job.analysis())));
     }
     if (job.analysis() == null || !plan(job).has(AnalysisFormat.V3)) {
       return Optional.empty();
@@ -107,9 +110,19 @@ public record AnalysisProgram(JobSpec job) implements RoundProgram {
     return Optional.of(Kinds.with(job, "model", Kinds.with(job.model(), "external", older)));
   }
 
+  /** Nothing stops trees that are not tuned, so they grow no further than by default. */
   private static AnalysisRules earlierTrees(AnalysisRules rules) {
+    TreeRules trees = rules.trees();
+    if (trees.tune() != null) {
+      Map<String, Object> keys = Kinds.parameters(trees);
+      keys.remove("tune");
+      keys.put("count", Math.min(trees.count(), TreeRules.DEFAULT.count()));
+      keys.put("max-depth", Math.min(trees.maxDepth(), TreeRules.DEFAULT.maxDepth()));
+      keys.put("learning-rate", Math.min(trees.learningRate(), TreeRules.DEFAULT.learningRate()));
+      trees = Kinds.create(TreeRules.class, keys);
+    }
     return Kinds.with(
-        rules,
+        Kinds.with(rules, "trees", trees),
         "covariates",
         rules.covariates().stream().map(each -> Kinds.with(each, "unseen", null)).toList());
   }

@@ -38,6 +38,7 @@ import io.tributary.simulation.virtual.SourceText;
 import io.tributary.simulation.virtual.TableRows;
 import io.tributary.simulation.virtual.TestSet;
 import io.tributary.simulation.virtual.TextRecords;
+import io.tributary.simulation.virtual.TreesTestSet;
 import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -52,6 +53,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads a scenario's data, which settles the sites and the partition where it leaves them open. */
 final class ScenarioData {
+  private static final String OVERLAP_ADVICE =
+      ", so its scores may be too good: test on records that no site has";
+
   private final Scenario scenario;
   private final RunListener listener;
   private @Nullable Integer sites;
@@ -292,12 +296,25 @@ final class ScenarioData {
             : TestAdvice.inSimulation(
                 () -> JobCorpus.read(job, testSource(path, job), null, listener::warning));
     ScoringSet records = Datasets.of(job, test).testSet(name, listener::warning);
-    String advice = ", so its scores may be too good: test on records that no site has";
     options
         .data()
         .overlap(job, test)
-        .ifPresent(found -> overlaps.accept(name + ": " + found + advice));
+        .ifPresent(found -> overlaps.accept(name + ": " + found + OVERLAP_ADVICE));
     return new TestSet(records, path);
+  }
+
+  /** The same for boosted trees. */
+  TreesTestSet treesTestSet(Path path, SimulationOptions options, Consumer<String> overlaps) {
+    TreesTestSet test =
+        new TreesTestSet(
+            options.job().analysis(),
+            listener.read(scenario.reading.table(path, false)),
+            listener::warning);
+    if (options.data() instanceof TableRows rows) {
+      test.overlap(rows.table())
+          .ifPresent(found -> overlaps.accept("--test " + path + ": " + found + OVERLAP_ADVICE));
+    }
+    return test;
   }
 
   /** A test set may lack the column of persons that the sites have. */

@@ -43,6 +43,7 @@ import io.tributary.simulation.virtual.SmallSitesPreview;
 import io.tributary.simulation.virtual.TableRows;
 import io.tributary.simulation.virtual.TestSet;
 import io.tributary.simulation.virtual.TrainerProcesses;
+import io.tributary.simulation.virtual.TreesTestSet;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.jobs.StatedJobs;
@@ -88,7 +89,7 @@ public final class ScenarioRun {
     Require.that(
         (stated.model().initialWeights() == null) == startOf(stated).isEmpty(),
         "a job with model.initial-weights needs --initial-weights DIR, and no other job takes it");
-    requireOptionsFit(stated.modelConfig());
+    requireOptionsFit(stated);
     SimulatedRecords rows = data.read(stated);
     try (TrainerProcesses processes =
         scenario.trainer == null
@@ -136,11 +137,15 @@ public final class ScenarioRun {
     listener.warning(warning);
   }
 
-  private void requireOptionsFit(ModelConfig model) {
+  private void requireOptionsFit(JobSpec stated) {
+    ModelConfig model = stated.modelConfig();
     if (AnalysisState.isOne(model)) {
       Require.that(
-          scenario.network == null && scenario.trainer == null && scenario.test == null,
-          "an analysis takes no --network, --trainer or --test: leave them out");
+          scenario.network == null && scenario.trainer == null,
+          "an analysis takes no --network or --trainer: leave them out");
+      Require.that(
+          scenario.test == null || stated.analysis().trees() != null,
+          "of the analyses, only trees take --test: leave it out. `tributary evaluate` scores a regression");
       return;
     }
     Require.that(
@@ -264,7 +269,15 @@ public final class ScenarioRun {
     if (scenario.compare) {
       BaselineRuns.requirePossible(options);
     }
-    TestSet test = scenario.test == null ? null : data.testSet(scenario.test, options, this::warn);
+    boolean isAnalysis = options.job().analysis() != null;
+    TreesTestSet ofTrees =
+        scenario.test == null || !isAnalysis
+            ? null
+            : data.treesTestSet(scenario.test, options, this::warn);
+    TestSet test =
+        scenario.test == null || isAnalysis
+            ? null
+            : data.testSet(scenario.test, options, this::warn);
     if (options.job().evaluatesOnTest()) {
       options = Kinds.with(options, "test", test);
     }
@@ -298,6 +311,10 @@ public final class ScenarioRun {
       onTest = new RunOutcome.OnTest(result.finalLoss(), result.scores());
     } else if (result.isCompleted() && test != null) {
       onTest = onTest(options.job(), model, test);
+    } else if (result.isCompleted() && ofTrees != null) {
+      TreesTestSet.Result tested =
+          ofTrees.evaluate(AnalysisState.in(model).flatMap(AnalysisState::model).orElseThrow());
+      onTest = new RunOutcome.OnTest(tested.loss(), tested.scores());
     }
     return new RunOutcome(
         options,

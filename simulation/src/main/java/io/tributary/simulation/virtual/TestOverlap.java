@@ -63,7 +63,7 @@ final class TestOverlap {
                 .formatted(shared, test.count(), test.unit()));
   }
 
-  private static Optional<String> copies(
+  static Optional<String> copies(
       LongStream test, LongStream sites, String unit, boolean repeatByChance) {
     long[] known = sites.sorted().toArray();
     long[] tested = test.toArray();

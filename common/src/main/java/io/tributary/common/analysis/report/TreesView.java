@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -46,9 +47,16 @@ record TreesView(AnalysisRules rules, BoostedTrees found) implements FindingsVie
   }
 
   private String size() {
-    return "%s iterations, depth up to %s, learning rate %s"
+    TreeRules trees = rules.trees();
+    BoostedTrees.Tuning tuning = found.tuning();
+    int iterations = found.losses().size() - 1;
+    return "%s iteration%s, depth up to %s%s, learning rate %s"
         .formatted(
-            rules.trees().count(), rules.trees().maxDepth(), exact(rules.trees().learningRate()));
+            iterations,
+            iterations == 1 ? "" : "s",
+            tuning != null ? tuning.depth() : trees.tune() != null ? 1 : trees.maxDepth(),
+            tuning == null ? "" : ", both chosen by the validation loss",
+            exact(trees.learningRate()));
   }
 
   private BoostedTrees.Loss lastLoss() {
@@ -67,6 +75,7 @@ record TreesView(AnalysisRules rules, BoostedTrees found) implements FindingsVie
         .map(BoostedTrees.Validation::regression)
         .map(TreesView::ofNumbers)
         .ifPresent(sections::add);
+    Optional.ofNullable(found.tuning()).map(this::ofTuning).ifPresent(sections::addAll);
     sections.add(learningCurve());
     sections.add(
         new Sheet.Table(
@@ -133,6 +142,27 @@ record TreesView(AnalysisRules rules, BoostedTrees found) implements FindingsVie
             Sheet.row("R^2", figure(of.r2()))));
   }
 
+  private List<Sheet.Section> ofTuning(BoostedTrees.Tuning tuning) {
+    return List.of(
+        new Sheet.Table(
+            "Depths tried",
+            List.of("depth", "best iteration", "validation " + found.metric(), "chosen"),
+            tuning.tried().stream()
+                .map(
+                    each ->
+                        Sheet.row(
+                            each.depth(),
+                            each.iterations(),
+                            figure(each.validationLoss()),
+                            each.depth() == tuning.depth() ? "yes" : "no"))
+                .toList()),
+        new Sheet.Prose(
+            "Tuning",
+            Sheet.Look.PLAIN,
+            List.of(
+                "The validation set chose the depth and the iterations, so its scores are optimistic. Report those of a test set.")));
+  }
+
   private Sheet.Section learningCurve() {
     List<Sheet.Point> training = new ArrayList<>();
     List<Sheet.Point> validation = new ArrayList<>();
@@ -175,7 +205,7 @@ record TreesView(AnalysisRules rules, BoostedTrees found) implements FindingsVie
     TreeRules trees = rules.trees();
     return ("We predicted %s with gradient-boosted trees that minimise the %s (%s, lambda %s, gamma %s, minimum child weight %s, at least %s records in a leaf)."
             + " Numeric covariates were cut at pooled quantiles into at most %s bins, and each split learned a direction for their missing values; categories were one-hot encoded."
-            + " We held out %s records for validation, chosen by %s.%s")
+            + " We held out %s records for validation, chosen by %s.%s%s")
         .formatted(
             outcome(),
             found.metric(),
@@ -189,6 +219,14 @@ record TreesView(AnalysisRules rules, BoostedTrees found) implements FindingsVie
             trees.validationColumn() == null
                 ? "a hash of their covariates"
                 : "the column " + trees.validationColumn(),
+            found.tuning() == null
+                ? ""
+                : " Their loss chose among the depths %s and up to %s iterations, with early stopping, so their scores are optimistic."
+                    .formatted(
+                        found.tuning().tried().stream()
+                            .map(each -> Integer.toString(each.depth()))
+                            .collect(Collectors.joining(", ")),
+                        trees.count()),
             classification().isEmpty()
                 ? ""
                 : " Confidence intervals (95%) are Wilson's for accuracy and DeLong's for the AUC, or a conservative bound where the records do not tell its variance.");

@@ -1,5 +1,6 @@
 package io.tributary.common.analysis.result;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.scores.ClassScores;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -12,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param losses before the first iteration, and after each
  * @param validation null without enough validation rows
  * @param importance the greatest first
+ * @param tuning null unless the validation loss chose the trees
  */
 public record BoostedTrees(
     RowCounts rows,
@@ -20,8 +22,15 @@ public record BoostedTrees(
     List<Loss> losses,
     @Nullable Validation validation,
     List<Importance> importance,
-    List<String> warnings)
+    List<String> warnings,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Tuning tuning)
     implements Findings {
+  /** What the validation loss chose, and from what. */
+  public record Tuning(int depth, int iterations, List<Trial> tried) {}
+
+  /** The lowest validation loss of a depth, and after how many iterations it came. */
+  public record Trial(int depth, int iterations, double validationLoss) {}
+
   /** A point of the learning curve. */
   public record Loss(double training, @Nullable Double validation) {}
 

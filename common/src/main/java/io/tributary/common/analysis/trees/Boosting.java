@@ -22,20 +22,20 @@ import java.util.stream.IntStream;
  * TreeTotals ─► CutSearch, 8 rounds ─► SplitSearch, a round for each level of each tree ─► ValidationSums
  * </pre>
  *
+ * <p>A tuned job grows a {@link Candidate} for each of several depths side by side. The size of a
+ * round is fixed by its number, so a candidate that has stopped sends zeros.
+ *
  * <p>Every word is a sum of integers that each depend on one row, so the trees are the same however
  * the rows are split among sites.
  */
 public final class Boosting implements Analysis<TreeState> {
-  /** Of the training set and of the validation set. */
-  private static final int LOSS_WORDS = 2;
-
   private final TreePlan plan;
   private final long deepestWords;
 
   /** Checks the size of the histograms. */
   public Boosting(AnalysisPlan job) {
     plan = new TreePlan(job);
-    deepestWords = plan.levelWords(plan.trees.maxDepth() - 1);
+    deepestWords = plan.deepestWords();
     if (deepestWords > SumFormat.MAX_WORDS) {
       throw new IllegalArgumentException(
           "the histograms of the deepest level have %s sums but may have %s: lower analysis.trees.max-depth or max-bins"
@@ -50,19 +50,22 @@ public final class Boosting implements Analysis<TreeState> {
 
   @Override
   public int mostWords() {
-    return IntStream.of(1, 2, plan.rounds() - 1, plan.rounds())
-        .map(this::words)
-        .max()
-        .orElseThrow();
+    return Math.max(
+        IntStream.of(1, 2, plan.rounds()).map(this::words).max().orElseThrow(),
+        TreePlan.LOSS_WORDS * plan.depths.length + (int) deepestWords);
   }
 
   @Override
   public int words(int round) {
+    int scores = TreePlan.LOSS_WORDS + ValidationSums.words(plan);
     return switch (plan.phase(round)) {
       case TOTALS -> TreeTotals.words(plan);
       case CUTS -> CutSearch.words(plan);
-      case LEVEL -> LOSS_WORDS + (int) plan.levelWords(plan.level(round));
-      case SCORES -> LOSS_WORDS + ValidationSums.words(plan);
+      case LEVEL ->
+          Math.max(
+              plan.isTuned() ? scores : 0,
+              IntStream.of(plan.depths).map(depth -> plan.candidateWords(round, depth)).sum());
+      case SCORES -> scores;
     };
   }
 
@@ -101,7 +104,7 @@ public final class Boosting implements Analysis<TreeState> {
             "each level",
             "histograms: rows, gradients and Hessians by node, covariate and bin. A bin of one row tells its outcome",
             deepestWords),
-        new Release("each tree", "training loss and validation loss", LOSS_WORDS),
+        new Release("each tree", "training loss and validation loss", TreePlan.LOSS_WORDS),
         numeric
             ? new Release(
                 "last round", "sums and squares of the validation set's outcomes and errors", 4)
@@ -117,7 +120,13 @@ public final class Boosting implements Analysis<TreeState> {
   }
 
   private TreeState start(TreeTotals totals) {
-    return new TreeState(totals, CutSearch.start(plan), List.of(), List.of(), null);
+    return new TreeState(
+        totals,
+        CutSearch.start(plan),
+        IntStream.of(plan.depths)
+            .mapToObj(depth -> new Candidate(depth, List.of(), List.of()))
+            .toList(),
+        null);
   }
 
   @Override
@@ -130,9 +139,10 @@ public final class Boosting implements Analysis<TreeState> {
     return switch (plan.phase(round)) {
       case TOTALS -> TreeTotals.read(plan, sums).map(this::start);
       case CUTS -> new Next<>(narrowed(state, new CutSearch(plan, round), sums));
-      case LEVEL ->
-          new Next<>(grown(plan.level(round) == 0 ? measured(state, sums) : state, round, sums));
-      case SCORES -> new Done<>(scored(measured(state, sums), sums));
+      case LEVEL, SCORES ->
+          state.isGrown(plan, round)
+              ? new Done<>(scored(state, sums))
+              : new Next<>(grown(state, round, sums));
     };
   }
 
@@ -145,24 +155,39 @@ public final class Boosting implements Analysis<TreeState> {
   }
 
   private TreeState grown(TreeState state, int round, SumReader sums) {
-    int level = plan.level(round);
-    List<TreeNode> trees = new ArrayList<>(state.trees().subList(0, plan.grown(round)));
+    List<Candidate> next = new ArrayList<>();
+    for (Candidate each : state.candidates()) {
+      SumReader own = new SumReader(sums.wholes(plan.candidateWords(round, each.depth())));
+      next.add(state.grows(plan, each) ? grown(state, each, round, own) : each);
+    }
+    return state.withCandidates(next);
+  }
+
+  private Candidate grown(TreeState state, Candidate before, int round, SumReader sums) {
+    int level = plan.level(round, before.depth());
+    Candidate candidate = level == 0 ? before.withLoss(loss(state, sums)) : before;
+    if (!state.grows(plan, candidate)) {
+      return candidate.withTrees(candidate.trees().subList(0, candidate.best() * plan.outputs));
+    }
+    List<TreeNode> trees =
+        new ArrayList<>(
+            candidate.trees().subList(0, plan.iteration(round, candidate.depth()) * plan.outputs));
     for (int output = 0; output < plan.outputs; output++) {
       long[][] histograms = new long[1 << level][];
       Arrays.setAll(histograms, node -> sums.wholes(plan.nodeWords()));
       trees.add(
-          state
+          candidate
               .tree(trees.size())
               .replaced(level, node -> new SplitSearch(plan, state, histograms[node]).grown()));
     }
-    return state.withTrees(trees);
+    return candidate.withTrees(trees);
   }
 
-  private TreeState measured(TreeState state, SumReader sums) {
+  private BoostedTrees.Loss loss(TreeState state, SumReader sums) {
     TreeTotals totals = state.totals();
     double training = metric(sums.whole(), totals.training(), totals.scale());
     double validation = metric(sums.whole(), totals.validation(), totals.scale());
-    return state.withLoss(new BoostedTrees.Loss(training, validates(state) ? validation : null));
+    return new BoostedTrees.Loss(training, state.validates(plan) ? validation : null);
   }
 
   private double metric(long sum, long rows, double scale) {
@@ -171,13 +196,12 @@ public final class Boosting implements Analysis<TreeState> {
   }
 
   private TreeState scored(TreeState state, SumReader sums) {
-    return validates(state)
-        ? state.withValidation(ValidationSums.read(plan, state.totals().validation(), sums))
-        : state;
-  }
-
-  private boolean validates(TreeState state) {
-    return state.totals().validation() >= plan.rules.cellBound();
+    BoostedTrees.Loss last = loss(state, sums); // tuning has measured it before
+    TreeState measured =
+        plan.isTuned() ? state : state.withCandidates(List.of(state.chosen(plan).withLoss(last)));
+    return state.validates(plan)
+        ? measured.withValidation(ValidationSums.read(plan, state.totals().validation(), sums))
+        : measured;
   }
 
   @Override

@@ -8,10 +8,12 @@ import java.util.List;
 public final class Ensemble implements FittedModel {
   private final TreePlan plan;
   private final TreeState state;
+  private final List<TreeNode> trees;
 
   Ensemble(TreePlan plan, TreeState state) {
     this.plan = plan;
     this.state = state;
+    trees = state.chosen(plan).trees();
   }
 
   /** The margins before any tree: one, or of more than two classes one for each. */
@@ -21,7 +23,7 @@ public final class Ensemble implements FittedModel {
 
   /** They add to the margins in turn. */
   public List<TreeNode> trees() {
-    return state.trees();
+    return trees;
   }
 
   @Override

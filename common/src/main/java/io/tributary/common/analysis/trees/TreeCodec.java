@@ -14,11 +14,15 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state as bytes: totals and scores in JSON, then cut points, trees in preorder, and losses. Each
- * list follows its length.
+ * A state as bytes: totals and scores in JSON, then cut points, and of each candidate its trees in
+ * preorder and its losses. Each list follows its length.
  */
 final class TreeCodec implements StateCodec<TreeState> {
   private static final int HEAD_BYTES = 8_000;
+
+  /** {@link #HEAD_BYTES} has room for the scores of so many classes. */
+  private static final int CLASSES_IN_HEAD = 20;
+
   private static final int NODE_BYTES = 2 * Float.BYTES + 1;
   private static final int SPLIT_BYTES = Integer.BYTES + 2 * Float.BYTES;
   private static final List<TreeNode.Rule> RULES = List.of(TreeNode.Rule.values());
@@ -38,14 +42,19 @@ final class TreeCodec implements StateCodec<TreeState> {
             .mapToLong(each -> 6L * each.name().length() + NUMBER_BYTES)
             .sum();
     long cuts = Integer.BYTES * (plan.columns + (long) plan.numbers.length * plan.trees.maxBins());
-    long tree = (2L * NODE_BYTES + SPLIT_BYTES) << plan.trees.maxDepth();
+    long iteration =
+        IntStream.of(plan.depths)
+            .mapToLong(
+                depth ->
+                    plan.outputs * ((2L * NODE_BYTES + SPLIT_BYTES) << depth) + 2 * Double.BYTES)
+            .sum();
     return (int)
         Math.min(
             Integer.MAX_VALUE,
-            HEAD_BYTES
+            (long) HEAD_BYTES * (1 + Math.max(0, plan.classes.size() - 1) / CLASSES_IN_HEAD)
                 + names
                 + cuts
-                + plan.trees.count() * (plan.outputs * tree + 2 * Double.BYTES));
+                + plan.trees.count() * iteration);
   }
 
   @Override
@@ -56,15 +65,15 @@ final class TreeCodec implements StateCodec<TreeState> {
       out.putInt(cuts.size());
       cuts.forEach(out::putInt);
     }
-    out.putInt(state.trees().size());
-    state.trees().forEach(tree -> put(tree, out));
-    out.putInt(state.losses().size());
-    state
-        .losses()
-        .forEach(
-            loss ->
-                out.putDouble(loss.training())
-                    .putDouble(Objects.requireNonNullElse(loss.validation(), Double.NaN)));
+    for (Candidate candidate : state.candidates()) {
+      out.putInt(candidate.trees().size());
+      candidate.trees().forEach(tree -> put(tree, out));
+      out.putInt(candidate.losses().size());
+      for (BoostedTrees.Loss loss : candidate.losses()) {
+        out.putDouble(loss.training())
+            .putDouble(Objects.requireNonNullElse(loss.validation(), Double.NaN));
+      }
+    }
     return Arrays.copyOf(out.array(), out.position());
   }
 
@@ -93,8 +102,7 @@ final class TreeCodec implements StateCodec<TreeState> {
       return new TreeState(
           head.totals(),
           list(plan.columns, () -> list(upTo(in.getInt(), plan.trees.maxBins() - 1), in::getInt)),
-          list(upTo(in.getInt(), plan.trees.count() * plan.outputs), () -> node(in, 0)),
-          list(upTo(in.getInt(), plan.trees.count() + 1), () -> loss(in)),
+          IntStream.of(plan.depths).mapToObj(depth -> candidate(in, depth)).toList(),
           head.validation());
     } catch (BufferUnderflowException | IllegalArgumentException e) {
       throw new IOException("the trees are not those of this job", e);
@@ -110,8 +118,15 @@ final class TreeCodec implements StateCodec<TreeState> {
             .allMatch(margin -> margin != null && Float.isFinite(margin.floatValue()));
   }
 
-  private TreeNode node(ByteBuffer in, int depth) {
-    Checks.range("a node's depth", depth, 0, plan.trees.maxDepth());
+  private Candidate candidate(ByteBuffer in, int depth) {
+    return new Candidate(
+        depth,
+        list(upTo(in.getInt(), plan.trees.count() * plan.outputs), () -> node(in, depth)),
+        list(upTo(in.getInt(), plan.trees.count() + 1), () -> loss(in)));
+  }
+
+  private TreeNode node(ByteBuffer in, int levelsLeft) {
+    Checks.range("the levels below a node", levelsLeft, 0, plan.trees.maxDepth());
     float value = finite(in);
     float cover = finite(in);
     byte rule = in.get();
@@ -125,8 +140,8 @@ final class TreeCodec implements StateCodec<TreeState> {
                 RULES.get(upTo(rule, RULES.size() - 1)),
                 finite(in),
                 finite(in),
-                node(in, depth + 1),
-                node(in, depth + 1)));
+                node(in, levelsLeft - 1),
+                node(in, levelsLeft - 1)));
   }
 
   private static BoostedTrees.Loss loss(ByteBuffer in) {

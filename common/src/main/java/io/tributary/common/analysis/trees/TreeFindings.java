@@ -51,21 +51,43 @@ record TreeFindings(TreePlan plan, TreeState state) {
       warnings.add(
           "fewer rows than the least cell were held out, so there are no scores: the training loss flatters the model");
     }
-    convergence().ifPresent(warnings::add);
+    if (plan.isTuned() && !state.validates(plan)) {
+      warnings.add(
+          "without a validation set nothing was tuned, and the trees have depth 1: raise analysis.trees.validation, or leave out tune");
+    }
+    Candidate chosen = state.chosen(plan);
+    int iterations = chosen.trees().size() / plan.outputs;
+    boolean tuned = state.tunes(plan);
+    if (tuned && chosen.loss(iterations) >= chosen.loss(0)) {
+      warnings.add(
+          "no trees of any depth lowered the validation loss, so they predict no better than a constant");
+    }
+    convergence(chosen, iterations, tuned).ifPresent(warnings::add);
     return new BoostedTrees(
         totals.rows(),
         totals.validation(),
         plan.classes.isEmpty() ? "RMSE" : "log loss",
-        state.losses(),
+        chosen.losses().subList(0, iterations + 1),
         state.validation(),
         importance,
-        warnings);
+        warnings,
+        tuned
+            ? new BoostedTrees.Tuning(
+                chosen.depth(),
+                iterations,
+                state.candidates().stream()
+                    .map(
+                        each ->
+                            new BoostedTrees.Trial(
+                                each.depth(), each.best(), each.loss(each.best())))
+                    .toList())
+            : null);
   }
 
   private List<BoostedTrees.Importance> importance() {
     long[] splits = new long[plan.columns];
     double[] gains = new double[plan.columns];
-    for (TreeNode tree : state.trees()) {
+    for (TreeNode tree : state.chosen(plan).trees()) {
       for (TreeNode node : tree.nodes()) {
         TreeNode.Split split = node.split();
         if (split != null) {
@@ -103,13 +125,12 @@ record TreeFindings(TreePlan plan, TreeState state) {
                 > SURPRISING * Math.sqrt(rows * share * (1 - share)));
   }
 
-  private Optional<String> convergence() {
-    List<Double> losses =
-        state.losses().stream()
-            .map(loss -> Objects.requireNonNullElse(loss.validation(), loss.training()))
-            .toList();
+  private Optional<String> convergence(Candidate chosen, int count, boolean tuned) {
+    if (tuned && chosen.measured() - count >= Candidate.PATIENCE) {
+      return Optional.empty();
+    }
+    List<Double> losses = IntStream.rangeClosed(0, count).mapToObj(chosen::loss).toList();
     String name = state.validation() == null ? "training loss" : "validation loss";
-    int count = losses.size() - 1;
     double least = Collections.min(losses);
     if (losses.get(count) > NOTABLE * least) {
       return Optional.of(

@@ -18,7 +18,10 @@ final class TreePlan {
     SCORES
   }
 
-  private static final int MAX_CLASSES = 20;
+  /** Of the training set and of the validation set. */
+  static final int LOSS_WORDS = 2;
+
+  private static final int MAX_CLASSES = 100;
 
   final AnalysisRules rules;
   final TreeRules trees;
@@ -32,6 +35,9 @@ final class TreePlan {
 
   /** The covariates that are no categories. */
   final int[] numbers;
+
+  /** The depth of each {@link Candidate}, ascending: the job's, and if it is tuned its halves. */
+  final int[] depths;
 
   private final int[] firstBin;
   private final int firstLevelRound;
@@ -57,7 +63,15 @@ final class TreePlan {
       List<String> values = covariates.get(c).values();
       firstBin[c + 1] = firstBin[c] + 1 + (values == null ? trees.maxBins() : values.size());
     }
+    depths =
+        isTuned()
+            ? IntStream.iterate(trees.maxDepth(), d -> d > 0, d -> d / 2).sorted().toArray()
+            : new int[] {trees.maxDepth()};
     firstLevelRound = 2 + (numbers.length == 0 ? 0 : CutSearch.ROUNDS);
+  }
+
+  boolean isTuned() {
+    return trees.tune() != null;
   }
 
   boolean isCategory(int column) {
@@ -82,10 +96,23 @@ final class TreePlan {
     return ((long) outputs * nodeWords()) << level;
   }
 
-  int rounds() {
-    return firstLevelRound + trees.count() * trees.maxDepth();
+  /** The histograms of a round in which every candidate splits its deepest level. */
+  long deepestWords() {
+    return IntStream.of(depths).mapToLong(depth -> levelWords(depth - 1)).sum();
   }
 
+  /** A candidate's part of a round, whether it still grows or not. */
+  int candidateWords(int round, int depth) {
+    return LOSS_WORDS
+        + (iteration(round, depth) < trees.count() ? (int) levelWords(level(round, depth)) : 0);
+  }
+
+  /** The most. Tuning needs the last loss before it can say which trees are to be scored. */
+  int rounds() {
+    return firstLevelRound + trees.count() * trees.maxDepth() + (isTuned() ? 1 : 0);
+  }
+
+  /** Tuned trees may be scored in an earlier round: {@link TreeState#isGrown}. */
   Phase phase(int round) {
     if (round < firstLevelRound) {
       return round <= 1 ? Phase.TOTALS : Phase.CUTS;
@@ -93,13 +120,13 @@ final class TreePlan {
     return round < rounds() ? Phase.LEVEL : Phase.SCORES;
   }
 
-  /** The depth of the nodes that a round splits. */
-  int level(int round) {
-    return (round - firstLevelRound) % trees.maxDepth();
+  /** The depth of the nodes that a round splits, in trees of this depth. */
+  int level(int round, int depth) {
+    return (round - firstLevelRound) % depth;
   }
 
-  /** How many trees are complete before a round. */
-  int grown(int round) {
-    return (round - firstLevelRound) / trees.maxDepth() * outputs;
+  /** How many iterations of this depth are complete before a round. */
+  int iteration(int round, int depth) {
+    return (round - firstLevelRound) / depth;
   }
 }

@@ -4,7 +4,9 @@ import io.tributary.common.analysis.SiteRows;
 import io.tributary.common.model.AnalysisRules.Variable;
 import io.tributary.common.random.CounterRandom;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -14,9 +16,11 @@ final class TreeRows {
   final float[][] values;
   final double[] labels;
   private final TreePlan plan;
-  private final double[][] margins;
-  private List<Double> base = List.of();
-  private List<TreeNode> added = List.of();
+  private final Map<Integer, Margins> margins = new HashMap<>(); // by the candidate's depth
+
+  /** What some trees add up to in each row. */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  private record Margins(List<Double> base, List<TreeNode> trees, double[][] ofRows) {}
 
   TreeRows(TreePlan plan, SiteRows all, IntPredicate chosen) {
     this.plan = plan;
@@ -33,7 +37,6 @@ final class TreeRows {
         values[i][c] = single(column[rows[i]]);
       }
     }
-    margins = new double[rows.length][];
   }
 
   /** Adding zero turns −0 into 0. */
@@ -67,21 +70,22 @@ final class TreeRows {
     return labels.length;
   }
 
-  /** Predicts for all rows. Trees that the last call had are not walked again. */
-  double[][] predictions(TreeTotals totals, List<TreeNode> trees) {
-    if (!base.equals(totals.base())
-        || trees.size() < added.size()
-        || !trees.subList(0, added.size()).equals(added)) {
-      base = totals.base();
-      added = List.of();
-      Arrays.setAll(margins, row -> totals.margins());
+  /** Predicts for all rows. Trees that the last call for this depth had are not walked again. */
+  double[][] predictions(TreeTotals totals, int depth, List<TreeNode> trees) {
+    Margins known = margins.get(depth);
+    if (known == null
+        || !known.base.equals(totals.base())
+        || trees.size() < known.trees.size()
+        || !trees.subList(0, known.trees.size()).equals(known.trees)) {
+      known = new Margins(totals.base(), List.of(), new double[count()][]);
+      Arrays.setAll(known.ofRows, row -> totals.margins());
     }
-    List<TreeNode> fresh = trees.subList(added.size(), trees.size());
-    added = trees;
+    List<TreeNode> fresh = trees.subList(known.trees.size(), trees.size());
+    margins.put(depth, new Margins(known.base, trees, known.ofRows));
     double[][] predictions = new double[count()][];
     for (int row = 0; row < predictions.length; row++) {
-      Ensemble.add(fresh, values[row], margins[row]);
-      predictions[row] = plan.loss.prediction(margins[row]);
+      Ensemble.add(fresh, values[row], known.ofRows[row]);
+      predictions[row] = plan.loss.prediction(known.ofRows[row]);
     }
     return predictions;
   }

@@ -50,7 +50,19 @@ final class TreeSite implements Analysis.Site<TreeState> {
               sortedKeys.computeIfAbsent(column, this::sorted), state.cuts().get(column), sums);
         }
       }
-      case LEVEL, SCORES -> boost(state, round, sums);
+      case LEVEL, SCORES -> {
+        if (state.isGrown(plan, round)) {
+          score(state, sums);
+          return;
+        }
+        for (Candidate each : state.candidates()) {
+          SumWriter own = new SumWriter(plan.candidateWords(round, each.depth()));
+          if (state.grows(plan, each)) {
+            boost(state, each, round, own);
+          }
+          sums.wholes(own.words());
+        }
+      }
     }
   }
 
@@ -62,29 +74,48 @@ final class TreeSite implements Analysis.Site<TreeState> {
         .toArray();
   }
 
-  private void boost(TreeState state, int round, SumWriter sums) {
-    int grown = plan.grown(round);
-    int level = plan.level(round);
-    if (state.trees().size() != grown + (level == 0 ? 0 : plan.outputs)) {
+  private void score(TreeState state, SumWriter sums) {
+    requireOfThisRound(
+        !plan.isTuned() || state.candidates().stream().noneMatch(each -> state.grows(plan, each)));
+    Candidate chosen = state.chosen(plan);
+    requireOfThisRound(
+        chosen.trees().size()
+            == plan.outputs * (plan.isTuned() ? chosen.best() : plan.trees.count()));
+    TreeTotals totals = state.totals();
+    double[][] predicted = validation.predictions(totals, chosen.depth(), chosen.trees());
+    sums.whole(
+        training.loss(
+            training.predictions(totals, chosen.depth(), chosen.trees()), totals.scale()));
+    sums.whole(validation.loss(predicted, totals.scale()));
+    ValidationSums.write(plan, validation.labels, predicted, sums);
+  }
+
+  private static void requireOfThisRound(boolean holds) {
+    if (!holds) {
       throw new SumsRefusedException("the offered trees are not those of this round");
     }
-    List<TreeNode> complete = state.trees().subList(0, grown);
+  }
+
+  private void boost(TreeState state, Candidate candidate, int round, SumWriter sums) {
+    int depth = candidate.depth();
+    int grown = plan.iteration(round, depth) * plan.outputs;
+    int level = plan.level(round, depth);
+    requireOfThisRound(candidate.trees().size() == grown + (level == 0 ? 0 : plan.outputs));
+    List<TreeNode> complete = candidate.trees().subList(0, grown);
     double scale = state.totals().scale();
-    double[][] fitted = training.predictions(state.totals(), complete);
+    double[][] fitted = training.predictions(state.totals(), depth, complete);
     if (level == 0) {
-      double[][] predicted = validation.predictions(state.totals(), complete);
       sums.whole(training.loss(fitted, scale));
-      sums.whole(validation.loss(predicted, scale));
-      if (plan.phase(round) == TreePlan.Phase.SCORES) {
-        ValidationSums.write(plan, validation.labels, predicted, sums);
-        return;
-      }
+      sums.whole(validation.loss(validation.predictions(state.totals(), depth, complete), scale));
+    }
+    if (plan.iteration(round, depth) >= plan.trees.count()) {
+      return;
     }
     if (!binnedBy.equals(state.cuts())) {
       bin(state.cuts());
     }
     for (int output = 0; output < plan.outputs; output++) {
-      sums.wholes(histograms(state.tree(grown + output), level, output, fitted, scale));
+      sums.wholes(histograms(candidate.tree(grown + output), level, output, fitted, scale));
     }
   }
 

@@ -1,41 +1,63 @@
 package io.tributary.common.analysis.trees;
 
 import io.tributary.common.analysis.result.BoostedTrees;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Where boosting stands.
  *
  * @param cuts for each covariate, keys of {@link CutSearch}
- * @param trees those of the last iteration may be growing
+ * @param candidates one for each of {@link TreePlan#depths}
  */
 record TreeState(
     TreeTotals totals,
     List<List<Integer>> cuts,
-    List<TreeNode> trees,
-    List<BoostedTrees.Loss> losses,
+    List<Candidate> candidates,
     BoostedTrees.@Nullable Validation validation) {
+
   TreeState withCuts(List<List<Integer>> next) {
-    return new TreeState(totals, next, trees, losses, validation);
+    return new TreeState(totals, next, candidates, validation);
   }
 
-  TreeState withTrees(List<TreeNode> next) {
-    return new TreeState(totals, cuts, next, losses, validation);
-  }
-
-  TreeState withLoss(BoostedTrees.Loss next) {
-    return new TreeState(
-        totals, cuts, trees, Stream.concat(losses.stream(), Stream.of(next)).toList(), validation);
+  TreeState withCandidates(List<Candidate> next) {
+    return new TreeState(totals, cuts, next, validation);
   }
 
   TreeState withValidation(BoostedTrees.Validation scores) {
-    return new TreeState(totals, cuts, trees, losses, scores);
+    return new TreeState(totals, cuts, candidates, scores);
   }
 
-  /** The tree at this place, which may not be begun. */
-  TreeNode tree(int place) {
-    return place < trees.size() ? trees.get(place) : TreeNode.EMPTY;
+  /** Whether enough rows are held out for their loss to be shown, and to choose by. */
+  boolean validates(TreePlan plan) {
+    return totals.validation() >= plan.rules.cellBound();
+  }
+
+  boolean tunes(TreePlan plan) {
+    return plan.isTuned() && validates(plan);
+  }
+
+  /** Whether a candidate needs more rounds. Without a validation set only the shallowest grows. */
+  boolean grows(TreePlan plan, Candidate candidate) {
+    return candidate.measured() < plan.trees.count()
+        && (tunes(plan)
+            ? candidate.measured() - candidate.best() < Candidate.PATIENCE
+            : candidate.depth() == plan.depths[0]);
+  }
+
+  /** Whether a round of the phase of levels, or the last one, is to score the trees. */
+  boolean isGrown(TreePlan plan, int round) {
+    return round == plan.rounds() || candidates.stream().noneMatch(each -> grows(plan, each));
+  }
+
+  /**
+   * Of grown candidates the one with the lowest validation loss, and of equal ones the shallowest.
+   */
+  Candidate chosen(TreePlan plan) {
+    return tunes(plan)
+        ? Collections.min(candidates, Comparator.comparingDouble(each -> each.loss(each.best())))
+        : candidates.get(0);
   }
 }

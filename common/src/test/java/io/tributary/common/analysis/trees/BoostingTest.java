@@ -17,6 +17,7 @@ import io.tributary.common.program.AnalysisProgram;
 import io.tributary.common.random.CounterRandom;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.function.IntToDoubleFunction;
@@ -135,6 +136,105 @@ class BoostingTest {
     assertThat(stump.predict(new double[] {0})[0]).isCloseTo(2, within(1e-5));
   }
 
+  /** The outcome depends on x only where c is q, which no sum of stumps can express. */
+  private static SiteRows interacting(AnalysisPlan plan, int classes) {
+    Random random = new Random(classes);
+    double[] x = column(400, i -> random.nextGaussian());
+    double[] c = column(400, i -> random.nextInt(3));
+    IntToDoubleFunction noisy = i -> (c[i] == 1 ? 2 : -2) * x[i] + random.nextGaussian();
+    IntToDoubleFunction label =
+        i -> Math.max(0, Math.min(classes - 1, Math.floor(noisy.applyAsDouble(i) + 1)));
+    return new SiteRows(plan.rules(), List.of(x, c, column(400, classes == 1 ? noisy : label)));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 200", "2, 200", "3, 200", "2, 3"})
+  @Tag("slow")
+  void tuningGivesTheStatedTreesWithTheLowestValidationLoss(int classes, int count)
+      throws IOException {
+    String keys =
+        COLUMNS
+            + "outcome: "
+            + OUTCOMES.get(classes - 1)
+            + ", trees: {learning-rate: 0.5, max-bins: 8, ";
+    AnalysisPlan plan = plan(keys + "tune: true, max-depth: 4, count: " + count + "}");
+    SiteRows all = interacting(plan, classes);
+    AnalysisState tuned =
+        run(
+            plan,
+            List.of(
+                all.select(IntStream.range(0, 370).toArray()),
+                all.select(IntStream.range(370, 400).toArray())));
+    BoostedTrees.Tuning tuning = findings(tuned).tuning();
+    assertThat(tuning.tried()).map(BoostedTrees.Trial::depth).containsExactly(1, 2, 4);
+    assertThat(tuning.depth()).isGreaterThan(1);
+    int lastRound = 0;
+    for (BoostedTrees.Trial trial : tuning.tried()) {
+      int grown = Math.min(count, trial.iterations() + 20);
+      List<Double> losses =
+          findings(
+                  run(
+                      plan(keys + "max-depth: %s, count: %s}".formatted(trial.depth(), grown)),
+                      List.of(all)))
+              .losses()
+              .stream()
+              .skip(1)
+              .map(BoostedTrees.Loss::validation)
+              .toList();
+      assertThat(trial.validationLoss())
+          .isEqualTo(Collections.min(losses))
+          .isEqualTo(losses.get(trial.iterations() - 1))
+          .isGreaterThanOrEqualTo(findings(tuned).losses().get(tuning.iterations()).validation());
+      lastRound = Math.max(lastRound, 11 + grown * trial.depth());
+    }
+    assertThat(tuned.header().round()).isEqualTo(lastRound);
+    AnalysisState stated =
+        run(
+            plan(keys + "max-depth: %s, count: %s}".formatted(tuning.depth(), tuning.iterations())),
+            List.of(all));
+    assertThat(((Ensemble) tuned.model().orElseThrow()).trees())
+        .isEqualTo(((Ensemble) stated.model().orElseThrow()).trees());
+    assertThat(findings(tuned).validation()).isEqualTo(findings(stated).validation());
+    assertThat(findings(tuned).losses()).isEqualTo(findings(stated).losses());
+    assertThat(findings(stated).tuning()).isNull();
+  }
+
+  @Test
+  void tuningSaysWhenItHasNothingToChooseByOrFindsNoSignal() throws IOException {
+    String keys = "outcome: y, covariates: [x], trees: {tune: true, count: 4, learning-rate: 1}";
+    BoostedTrees few = findings(run(keys, column(30, i -> i), column(30, i -> i)));
+    assertThat(few.tuning()).isNull();
+    assertThat(few.warnings().toString()).contains("nothing was tuned");
+    AnalysisState reversed =
+        run(
+            keys.replace("}", ", validation-column: v}"),
+            column(200, i -> i),
+            column(200, i -> i % 2),
+            column(200, i -> i % 2 == 0 ? i : 200 - i));
+    assertThat(findings(reversed).warnings().toString()).contains("no better than a constant");
+  }
+
+  @Test
+  @Tag("slow")
+  void manyClassesAndCovariatesNeedFormat4AndHaveNoFallback() throws IOException {
+    String classes =
+        "outcome: {name: y, values: "
+            + IntStream.range(0, 100).mapToObj(i -> "class" + i).toList()
+            + "}, trees: {count: 1, max-depth: 1}, covariates: [x]";
+    String wide =
+        "outcome: y, covariates: " + IntStream.range(0, 201).mapToObj(i -> "x" + i).toList();
+    for (String keys : List.of(classes, wide)) {
+      JobSpec job =
+          JobSpec.fromYaml(
+              "{name: j, round: {cohort: 1}, analysis: {method: trees, " + keys + "}}");
+      assertThat(AnalysisProgram.plan(job).format()).isEqualTo(4);
+      assertThat(AnalysisProgram.forOlderSites(job)).isEmpty();
+    }
+    AnalysisState state = run(classes, column(3000, i -> i), column(3000, i -> i % 100));
+    assertThat(AnalysisState.of(state.weights()).model().orElseThrow().predict(new double[] {1}))
+        .hasSize(100);
+  }
+
   @Test
   void onlyACovariateOfTreesHasAValueForUnseenOnes() {
     String category = "{name: c, values: [p, other], unseen: other}";
@@ -225,6 +325,7 @@ class BoostingTest {
   @ValueSource(
       strings = {
         "count: 0",
+        "validation: 0, tune: true",
         "max-depth: 11",
         "learning-rate: 2",
         "validation: 0.1, validation-column: v"
