@@ -143,7 +143,7 @@ class StatedKeysTest {
     assertSameJob(
         table,
         "predictor",
-        "{name: first, data.label.name: ill, data.label.classes: 'no, yes', data.features: [{name: ward, levels: 'a, b, c'}]}");
+        "{name: first, data.label.name: ill, data.label.classes: 'no, yes', data.features: [{name: ward, levels: 'a, b, c, other', missing: other}]}");
     assertThat(read(table).keep()).isEqualTo(JobSpec.Keep.BEST);
     assertThat(read(table.replace("logistic-regression", "mlp")).local().learningRate())
         .isEqualTo(0.005);

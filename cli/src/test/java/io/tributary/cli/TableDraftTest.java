@@ -68,24 +68,24 @@ class TableDraftTest {
             i -> i == 7 ? "2o" : i % 5,
             i -> i % 7 == 0 ? "<5" : 5 + i % 5,
             i -> i < 4 ? "45y" : 30 + i % 40)) {
-      assertThat(draft("k", number)).contains("k, kind: number", "k has cells that are no numbers");
+      assertThat(draft("k", number)).contains("k, knots:", "k has cells that are no numbers");
     }
   }
 
   @Test
-  void codesOfMissingValuesAreNamedAndSetNoRange() throws IOException {
+  void codesOfMissingValuesAreNamedAndSetNoKnot() throws IOException {
     assertThat(draft("k", i -> i == 3 ? 999 : i == 4 ? -9 : 50 + i % 41))
-        .contains("k has -9 and 999", "range: [50, 90]");
+        .contains("k has -9 and 999", "knots: [50, 65, 90]");
     assertThat(here.run(0, "job new --from ~t.csv --label y --missing-values=999,-9"))
         .doesNotContain("WARNING");
     assertThat(draft("k", i -> 99 - i % 41)).doesNotContain("WARNING");
   }
 
   @Test
-  void totalsWithoutACaptionSetNoRange() throws IOException {
+  void totalsWithoutACaptionSetNoKnot() throws IOException {
     here.write("t.csv", "k,y" + rows(i -> i % 5 + "," + i % 2) + "120,30\n");
     assertThat(here.run(0, "job new --from ~t.csv --label y"))
-        .contains("line 62", "range: [0, 4]", "classes: [0, 1]");
+        .contains("line 62", "knots: [0, 1, 2, 3, 4]", "classes: [0, 1]");
   }
 
   @Test
@@ -115,10 +115,8 @@ class TableDraftTest {
                         + (i == 0 ? "=1+1," : "-3.5,")
                         + i % 2));
     assertThat(here.run(0, "job new --from ~t.csv --label y --sites 1 --out ~job.yaml"))
-        .containsPattern("from number 8\\d{3} on are left out");
-    here.run(
-        0,
-        "simulate --job ~job.yaml --data ~t.csv --sites 1 --rounds 1 --out " + run.resolve("out"));
+        .containsPattern("from number [56]\\d{3} on are left out");
+    here.run(0, "simulate --job ~job.yaml --data ~t.csv --sites 1 --out " + run.resolve("out"));
     assertThat(
             here.run(
                 0, "predict --data ~t.csv --model " + run.resolve("out/coordinator/runs/y/models")))

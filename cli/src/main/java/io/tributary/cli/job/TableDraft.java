@@ -24,8 +24,8 @@ final class TableDraft {
   /** Of a job's bytes; the rest is for its other keys, and for the description of its model. */
   private static final int FEATURE_BYTES = ConfigReader.MAX_CONFIG_BYTES - (16 << 10);
 
-  /** Most that a line takes beside its text: indented, or as JSON. */
-  private static final int BYTES_A_LINE = 8;
+  /** Most that JSON adds to a line, beside two bytes for each item. */
+  private static final int BYTES_A_LINE = 20;
 
   private final Table table;
   private final DraftColumns columns;
@@ -78,7 +78,7 @@ final class TableDraft {
         bytes +=
             line.getBytes(StandardCharsets.UTF_8).length
                 + BYTES_A_LINE
-                + (line.contains("values: ") ? line.split(",", -1).length : 0);
+                + 2L * line.split(",", -1).length;
       }
       if (bytes > FEATURE_BYTES) {
         lines.add(

@@ -132,7 +132,9 @@ final class FormYaml {
               + " needs either levels, if it is a category, or a range, if it is a number");
     }
     if (range.isBlank()) {
-      return missing.isBlank() ? "" : ", gap: " + word(field.accept(missing));
+      boolean hasOther = list(row.path("levels").asText()).matches("(?s)(\\[|.*, )other(]|, .*)");
+      return (missing.isBlank() ? "" : ", gap: " + word(field.accept(missing)))
+          + (hasOther ? ", unseen: other" : "");
     }
     return ", range: "
         + range("the range of " + name, range)

@@ -214,7 +214,7 @@
     - {key: data.label.name, label: Label column, type: text, offers: columns, hint: What the model predicts.}
     - {key: data.label.classes, label: Classes, type: list, hint: 'With commas: healthy, ill. Of two classes, the second is the positive one. Put a name with a comma in double quotes.', when: {model.preset: [logistic-regression, mlp]}}
     - {key: data.label.range, label: Label range, type: range, hint: Such as 0 to 60., when: {model.preset: [linear-regression]}}
-    - {key: data.features, label: Features, type: features, offers: columns, hint: 'Give a category its levels (no, yes), and a number its usual range (20 to 90). “If missing” is imputed for empty cells.'}
+    - {key: data.features, label: Features, type: features, offers: columns, hint: 'Give a category its levels (no, yes), and a number its usual range (20 to 90). The level “other” takes all values that you do not list. “If missing” is imputed for empty cells.'}
     - *rounds
     - key: keep
       label: Model to keep
