@@ -378,3 +378,5 @@ update.max-abs:
   update: {max-abs: 4.0}
 update.max-weight:
   update: {max-weight: 100000}
+validation-sites:
+  validation-sites: [east]

@@ -34,13 +34,21 @@ record ExplanationText(UpdateExplanation leaving) {
     if (leaving.analysis() != null) {
       return out + leaving.analysis().text() + "\n" + String.join("\n  ", leaving.masks()) + "\n";
     }
+    boolean onlyScores = leaving.headSums() == null && leaving.tensors().isEmpty();
     line(
         out,
         "\n%s",
-        leaving.privacy() == null
-            ? "Not private: an update can reveal the records that it was trained on."
-            : String.join("\n", leaving.privacy()));
-    line(out, "\n%s", String.join("\n  ", leaving.masks()));
+        leaving.privacy() != null
+            ? String.join("\n", leaving.privacy())
+            : onlyScores
+                ? "Not private: the counts and sums below are exact."
+                : "Not private: an update can reveal the records that it was trained on.");
+    line(
+        out,
+        "\n%s",
+        onlyScores
+            ? "This site trains on nothing and sends no update. It scores a finished model on all of its records."
+            : String.join("\n  ", leaving.masks()));
     if (leaving.headSums() != null) {
       line(out, "\n%s", String.join("\n  ", leaving.headSums()));
       line(
@@ -49,7 +57,7 @@ record ExplanationText(UpdateExplanation leaving) {
           leaving.exampleCount(),
           leaving.privacy() == null ? "examples" : "records");
     }
-    if (leaving.headSums() == null || !leaving.tensors().isEmpty()) {
+    if (!leaving.tensors().isEmpty()) {
       describeUpdate(out);
     }
     if (leaving.withheld().contains(MetricNames.LOSS)) {
@@ -93,7 +101,7 @@ record ExplanationText(UpdateExplanation leaving) {
     for (Message message : leaving.messages()) {
       line(out, "  %s: %s", message.name(), String.join(", ", message.fields()));
     }
-    if (leaving.headSums() == null || !leaving.tensors().isEmpty()) {
+    if (!leaving.tensors().isEmpty()) {
       line(
           out, "  (while it trains, TaskProgress counts up to %,d steps)", leaving.stepsPerRound());
       line(out, "  (the step count is set by: %s)", leaving.stepsOrigin());

@@ -31,6 +31,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.Statistics;
 import io.tributary.common.job.internal.JobStudy;
+import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.masks.Members;
 import io.tributary.common.older.StatedTimes;
 import io.tributary.common.program.RoundProgram;
@@ -497,7 +498,7 @@ public record UpdateExplanation(
     UpdateEncoding encoding = job.update().encoding();
     int values = job.updateLayout().trainableCount();
     double bytesPerValue = (double) encoding.byteCount(values) / values;
-    boolean updates = !Exchanges.areAllOf(job);
+    boolean updates = !Exchanges.areAllOf(job) && !ValidationJob.isOne(job);
     return new UpdateExplanation(
         site.value(),
         job.name(),

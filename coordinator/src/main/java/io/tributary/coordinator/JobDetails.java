@@ -13,12 +13,15 @@ import java.util.List;
  * @param notes sentences on the kept checkpoint, on how much data the job reads, and on defaults
  *     that it does without; absent if there are none
  * @param contributors the sites whose updates were aggregated; absent if there are none
+ * @param externalValidation the job that scores the model at the {@code validation-sites}; absent
+ *     until that is submitted
  */
 public record JobDetails(
     JobView job,
     JobStatus status,
     @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> notes,
-    @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Contributor> contributors) {
+    @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Contributor> contributors,
+    @JsonInclude(JsonInclude.Include.NON_NULL) JobDetails externalValidation) {
   /**
    * One site's part in a job.
    *
@@ -37,6 +40,12 @@ public record JobDetails(
   public JobDetails {
     notes = notes == null ? List.of() : List.copyOf(notes);
     contributors = contributors == null ? List.of() : List.copyOf(contributors);
+  }
+
+  /** Without an external validation. */
+  public JobDetails(
+      JobView job, JobStatus status, List<String> notes, List<Contributor> contributors) {
+    this(job, status, notes, contributors, null);
   }
 
   /** Without notes and contributors. */

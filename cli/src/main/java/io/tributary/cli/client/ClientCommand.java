@@ -37,6 +37,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.JobYaml;
+import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.store.HomeLock;
 import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
@@ -162,6 +163,10 @@ final class ClientCommand extends Noun {
     }
   }
 
+  private static JobSpec asOffered(JobSpec job, SiteConfig site) {
+    return ValidationJob.at(job, () -> site.tls().load(Clock.systemUTC()).site().value());
+  }
+
   /** {@code client explain}. */
   @Command(
       name = "explain",
@@ -184,6 +189,9 @@ final class ClientCommand extends Noun {
           "state either --job FILE, or a job that `tributary client jobs` shows");
       SiteConfig site = site();
       JobSpec stated = offered == null ? JobFiles.read(job) : null;
+      if (stated != null && !asOffered(stated, site).equals(stated)) {
+        return explainValidation(site, asOffered(stated, site));
+      }
       Approvals approvals =
           stated == null
                   || site.forDataset(stated.dataset()).policy().approval()
@@ -215,6 +223,24 @@ final class ClientCommand extends Noun {
                   "%nTo decide:%n  tributary client approve %s --config %s%n  tributary client refuse %1$s --config %2$s --reason TEXT%n",
                   digest, config);
             }
+          });
+      return explanation.refusal() == null ? 0 : UserErrorException.Kind.REFUSED.exitCode();
+    }
+
+    /** The job names the finished model, so it has no digest yet, and cannot be approved ahead. */
+    private int explainValidation(SiteConfig site, JobSpec planned) {
+      String later = "known once the model is trained";
+      UpdateExplanation explanation =
+          Kinds.with(
+              Kinds.with(explained(site, planned), "job-digest", later), "model-digest", later);
+      output.printCanonical(
+          explanation,
+          out -> {
+            out.printf(
+                "This site only validates. When the training is over, it is offered the job %s.%n%n",
+                planned.name());
+            out.println(ReviewOpening.text(planned, null, explanation));
+            out.print(explanation.text());
           });
       return explanation.refusal() == null ? 0 : UserErrorException.Kind.REFUSED.exitCode();
     }
@@ -381,7 +407,7 @@ final class ClientCommand extends Noun {
 
     @Override
     public Integer call() {
-      JobSpec spec = job == null ? null : JobFiles.read(job);
+      JobSpec spec = job == null ? null : asOffered(JobFiles.read(job), site());
       Usage.require(
           spec == null || dataset == null || dataset.equals(spec.dataset()),
           "--dataset is "

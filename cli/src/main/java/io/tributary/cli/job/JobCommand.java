@@ -142,6 +142,7 @@ final class JobCommand extends Noun {
       study(out, spec);
       JobTexts.details(out, job, spec);
       JobTexts.contributors(out, job, spec);
+      JobTexts.externalValidation(out, job, spec);
     }
 
     private Optional<ModelHistory> history(JobSpec spec, JobStatus status) {
@@ -219,7 +220,8 @@ final class JobCommand extends Noun {
       try {
         JobSpec spec = jobs().spec(job.job().job());
         JobDetails withoutNotes =
-            new JobDetails(job.job(), job.status(), List.of(), job.contributors());
+            new JobDetails(
+                job.job(), job.status(), List.of(), job.contributors(), job.externalValidation());
         show(
             job,
             job.status(),

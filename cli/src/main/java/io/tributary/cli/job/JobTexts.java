@@ -7,17 +7,20 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.ShownState;
+import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.time.Durations;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.scheduling.Membership;
+import io.tributary.coordinator.internal.views.ExternalValidation;
 import io.tributary.coordinator.internal.views.JobResults;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.internal.views.ScoredSites;
 import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.coordinator.internal.views.SiteShares;
 import io.tributary.coordinator.job.JobStatus;
+import io.tributary.coordinator.job.PrivateResults;
 import io.tributary.coordinator.job.RoundRecord;
 import java.io.PrintWriter;
 import java.util.List;
@@ -88,6 +91,28 @@ final class JobTexts {
     out.printf("%n%s%n", SiteShares.legend(spec));
     out.printf(row, SiteShares.heads().toArray());
     job.contributors().forEach(site -> out.printf(row, SiteShares.cells(site).toArray()));
+  }
+
+  /** Prints the scores of the sites that only validate, or why there are none. */
+  static void externalValidation(PrintWriter out, JobDetails job, JobSpec spec) {
+    if (spec.validationSites() == null) {
+      return;
+    }
+    out.printf("%n%s%n", ExternalValidation.TITLE);
+    JobDetails validation = job.externalValidation();
+    if (validation == null) {
+      out.println(ExternalValidation.whyNone(spec, job.job()));
+      return;
+    }
+    JobSpec scoring = ValidationJob.planned(spec);
+    out.println(ExternalValidation.legend(spec));
+    status(out, validation, scoring, validation.job().modelDigest());
+    missing(out, validation.job());
+    if (scoring.protectsRecords()) {
+      validation.status().history().stream()
+          .findFirst()
+          .ifPresent(record -> out.println(PrivateResults.remark(scoring, Optional.of(record))));
+    }
   }
 
   /** Names the sites of a job that the coordinator has never heard of. */

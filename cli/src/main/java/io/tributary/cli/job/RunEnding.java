@@ -3,14 +3,20 @@ package io.tributary.cli.job;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
+import io.tributary.common.job.internal.ValidationJob;
+import io.tributary.coordinator.JobDetails;
+import io.tributary.coordinator.internal.views.ScoredSites;
 import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.coordinator.job.BestRound;
+import io.tributary.coordinator.job.PrivateResults;
+import io.tributary.coordinator.job.RoundRecord;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -48,6 +54,40 @@ public final class RunEnding {
     if (scores != null) {
       result(data + ": " + scores.sentence());
     }
+  }
+
+  /** Says how good the model is at the sites that only validate: at all of them, then at each. */
+  public void externalValidation(JobSpec trained, JobDetails validation) {
+    JobSpec job = ValidationJob.planned(trained);
+    Optional<RoundRecord> record = validation.status().history().stream().findFirst();
+    RoundRecord.HeldOut all = record.map(RoundRecord::heldOut).orElse(null);
+    if (all == null || all.loss() == null) {
+      warning("the external validation has no scores: " + validation.job().reason());
+      return;
+    }
+    result(
+        "external validation at %s: %s"
+            .formatted(
+                ScoredSites.of(validation.job(), all).names(),
+                scored(job, all.exampleCount(), all.loss(), all.scores())));
+    for (RoundRecord.SiteLoss site : all.sites()) {
+      if (site.loss() == null) {
+        warning(site.site() + " did not validate: " + site.reason());
+      } else if (all.sites().size() > 1) {
+        result(
+            "  %s: %s"
+                .formatted(
+                    site.site(), scored(job, site.exampleCount(), site.loss(), site.scores())));
+      }
+    }
+    if (job.protectsRecords()) {
+      result("  " + PrivateResults.remark(job, record));
+    }
+  }
+
+  private static String scored(JobSpec job, long examples, double loss, @Nullable Scores scores) {
+    return "%d examples, loss %s%s"
+        .formatted(examples, loss(job, loss), scores == null ? "" : "; " + scores.sentence());
   }
 
   private static String loss(JobSpec job, double loss) {

@@ -12,6 +12,7 @@ import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.Scores;
+import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.model.TuningRules;
 import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.simulation.run.RunListener;
@@ -125,6 +126,9 @@ final class RunPrinter implements RunListener {
               outcome.test().loss(),
               scores == null ? "" : "; " + scores.sentence()));
     }
+    if (outcome.externalValidation() != null) {
+      ending.externalValidation(job, outcome.externalValidation());
+    }
     ending.print(out);
   }
 
@@ -143,7 +147,7 @@ final class RunPrinter implements RunListener {
     if (!(options.data() instanceof SimulatedData.Texts) && share(options) < 1) {
       lines.add(
           "Each round trained at %s of %s sites; --cohort %2$s takes all."
-              .formatted(options.job().round().cohort(), options.sites()));
+              .formatted(options.job().round().cohort(), trainingSites(options)));
     }
     outcome
         .history()
@@ -154,7 +158,11 @@ final class RunPrinter implements RunListener {
 
   /** The share of the sites that a round selects. */
   private static double share(SimulationOptions options) {
-    return (double) Math.min(options.job().round().selectedSites(), options.sites())
-        / options.sites();
+    return (double) Math.min(options.job().round().selectedSites(), trainingSites(options))
+        / trainingSites(options);
+  }
+
+  private static int trainingSites(SimulationOptions options) {
+    return options.sites() - ValidationJob.sites(options.job()).size();
   }
 }

@@ -54,6 +54,7 @@ public record Submission(
       if ((!hasDefaults(job) && job.analysis() == null)
           || !other.name().equals(job.name())
           || !Objects.equals(other.study(), job.study())
+          || !Objects.equals(other.validationSites(), job.validationSites())
           || !other.namedSites().equals(job.namedSites())
           || !Objects.equals(other.privacy(), job.privacy())) {
         throw UserErrorException.usage(

@@ -90,7 +90,7 @@ public record DataRules(
       columns = List.copyOf(columns);
     }
     heldOutShare = heldOutShare == null ? 0.1 : heldOutShare;
-    if (heldOutShare != 0) { // the job says whether its sites may hold nothing out
+    if (heldOutShare != 0 && heldOutShare != 1) { // the job says whether it may be none or all
       Checks.range(
           "data.held-out-share", heldOutShare, 0.01, features == null ? MAX_HELD_OUT_SHARE : 1);
     }

@@ -66,6 +66,8 @@ import java.util.regex.Pattern;
  * @param purpose what the job is for, in words for the sites' stewards
  * @param reference what permits it, such as an ethics vote
  * @param study the study that it belongs to, which decides who may see it at the coordinator
+ * @param validationSites sites that train on nothing, and score the finished model on all of their
+ *     records; default: none
  */
 @ReadAs(TaskJobs.Reading.class)
 public record JobSpec(
@@ -90,7 +92,8 @@ public record JobSpec(
     List<String> sites,
     String purpose,
     String reference,
-    String study) {
+    String study,
+    List<String> validationSites) {
 
   /** More rounds than this is a typing error. */
   public static final int MAX_ROUNDS = 1_000_000;
@@ -124,6 +127,56 @@ public record JobSpec(
     public String toString() {
       return name().toLowerCase(Locale.ROOT);
     }
+  }
+
+  /** A job without sites that only validate. */
+  public JobSpec(
+      String name,
+      Long seed,
+      Integer rounds,
+      Objective objective,
+      ModelSpec model,
+      DataRules data,
+      LocalTraining local,
+      RoundRules round,
+      UpdateRules update,
+      AggregationRules aggregation,
+      ServerRules server,
+      Keep keep,
+      Integer stopAfter,
+      PrivacyRules privacy,
+      EvaluationRules evaluate,
+      AlgorithmRules algorithm,
+      AnalysisRules analysis,
+      String dataset,
+      List<String> sites,
+      String purpose,
+      String reference,
+      String study) {
+    this(
+        name,
+        seed,
+        rounds,
+        objective,
+        model,
+        data,
+        local,
+        round,
+        update,
+        aggregation,
+        server,
+        keep,
+        stopAfter,
+        privacy,
+        evaluate,
+        algorithm,
+        analysis,
+        dataset,
+        sites,
+        purpose,
+        reference,
+        study,
+        null);
   }
 
   /** A job without a study. */
@@ -286,9 +339,14 @@ public record JobSpec(
     purpose = StudyKeys.text("purpose", purpose);
     reference = StudyKeys.text("reference", reference);
     if (sites != null) {
-      sites = StudyKeys.siteNames(sites);
+      sites = StudyKeys.siteNames("sites", sites);
       round = round == null ? RoundRules.builder().cohort(sites.size()).build() : round;
       StudyKeys.checkSites(sites, round, analysis, privacy);
+    }
+    if (validationSites != null) {
+      validationSites = StudyKeys.siteNames("validation-sites", validationSites);
+      StudyKeys.checkValidationSites(validationSites, name, sites, privacy);
+      StudyKeys.checkValidatedModel(analysis != null, objective, rounds, model);
     }
     if (analysis != null || objective == Objective.ANALYSIS) {
       AnalysisJob derived = new AnalysisJob(analysis, round, privacy, seed, model);
@@ -337,7 +395,9 @@ public record JobSpec(
     if (evaluate != null) {
       evaluate.requireFit(objective, privacy);
     }
-    if (data.features() == null && !(config instanceof ExternalConfig)) {
+    boolean scoresAll = data.heldOutShare() == 1;
+    if (data.features() == null
+        && (config instanceof ExternalConfig ? scoresAll : !scoresAll || rounds > 0)) {
       Checks.range("data.held-out-share", data.heldOutShare(), 0.01, DataRules.MAX_HELD_OUT_SHARE);
     }
     if (data.heldOutShare() == 0
@@ -552,7 +612,8 @@ public record JobSpec(
         sites,
         purpose,
         reference,
-        study);
+        study,
+        validationSites);
   }
 
   /** The same job with other local training. */
@@ -871,6 +932,7 @@ public record JobSpec(
     private String purpose;
     private String reference;
     private String study;
+    private List<String> validationSites;
 
     private Builder() {}
 
@@ -984,6 +1046,11 @@ public record JobSpec(
       return this;
     }
 
+    public Builder validationSites(List<String> validationSites) {
+      this.validationSites = validationSites;
+      return this;
+    }
+
     /** Makes the record, with the checks of its constructor. */
     public JobSpec build() {
       return new JobSpec(
@@ -1008,7 +1075,8 @@ public record JobSpec(
           sites,
           purpose,
           reference,
-          study);
+          study,
+          validationSites);
     }
   }
 }

@@ -7,6 +7,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.tls.SiteName;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -18,6 +19,10 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 final class StudyKeys {
   private static final Pattern DATASET = Pattern.compile("[a-z0-9][a-z0-9._-]{0,62}");
+
+  /** The job that validates has this name and "-validation", in 63 characters. */
+  private static final int MAX_VALIDATED_NAME_LENGTH = 52;
+
   private static final int MAX_TEXT_LENGTH = 2_000;
 
   /** The soft hyphen, and the joiners that Persian and Indic words need. */
@@ -66,21 +71,23 @@ final class StudyKeys {
   }
 
   /** Returns the names sorted, so that their order does not change the job's digest. */
-  static List<String> siteNames(List<String> stated) {
+  static List<String> siteNames(String key, List<String> stated) {
     if (stated.isEmpty()) {
       throw new IllegalArgumentException(
-          "sites is empty: name at least one site, or leave it out to ask all");
+          key
+              + " is empty: name at least one site, or leave it out"
+              + (key.equals("sites") ? " to ask all" : ""));
     }
     SortedSet<String> names = new TreeSet<>();
     for (String site : stated) {
-      Checks.required("an entry of sites", site);
+      Checks.required("an entry of " + key, site);
       if (SiteName.ifValid(site).isEmpty()) {
         throw new IllegalArgumentException(
-            "sites has \"%s\", but a site's name has 1 to 63 of a-z 0-9 . _ -: write a list such as [north, south]"
-                .formatted(OneLine.of(site)));
+            "%s has \"%s\", but a site's name has 1 to 63 of a-z 0-9 . _ -: write a list such as [north, south]"
+                .formatted(key, OneLine.of(site)));
       }
       if (!names.add(site)) {
-        throw new IllegalArgumentException("sites names " + site + " twice: name each once");
+        throw new IllegalArgumentException(key + " names " + site + " twice: name each once");
       }
     }
     return List.copyOf(names);
@@ -97,6 +104,52 @@ final class StudyKeys {
       return true;
     }
     return false;
+  }
+
+  static void checkValidationSites(
+      List<String> validating,
+      String name,
+      @Nullable List<String> sites,
+      @Nullable PrivacyRules privacy) {
+    Checks.range(
+        "the length of name, with validation-sites,", name.length(), 1, MAX_VALIDATED_NAME_LENGTH);
+    requireApart(validating, "sites", sites);
+    requireApart(validating, "privacy.members", privacy == null ? null : privacy.members());
+  }
+
+  private static void requireApart(
+      List<String> validating, String key, @Nullable List<String> training) {
+    for (String site : validating) {
+      if (training != null && training.contains(site)) {
+        throw new IllegalArgumentException(
+            "%s is in validation-sites and in %s, but a site either trains or only validates: take it out of one"
+                .formatted(site, key));
+      }
+    }
+  }
+
+  /** Refuses validation sites where there is no trained model that they could score. */
+  static void checkValidatedModel(
+      boolean analyses,
+      @Nullable Objective objective,
+      @Nullable Integer rounds,
+      @Nullable ModelSpec model) {
+    String why = null;
+    if (analyses) {
+      why =
+          "an analysis, such as trees or a regression: name the other sites in `sites`, and run `tributary predict` with the result on the validating site's table";
+    } else if (objective == Objective.STATISTICS || Objects.equals(rounds, 0)) {
+      why = "a job that trains nothing: name them in `sites`";
+    } else if (model != null && model.external() != null) {
+      why =
+          "model.external, whose trainer splits its own data: name the other sites in `sites`, and score the model with that trainer";
+    } else if (model != null && model.personal() != null) {
+      why =
+          "model.personal, since only a site that has trained has a whole model: leave one of them out";
+    }
+    if (why != null) {
+      throw new IllegalArgumentException("validation-sites does not go with " + why);
+    }
   }
 
   static void checkSites(

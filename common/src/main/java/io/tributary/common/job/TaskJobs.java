@@ -161,7 +161,9 @@ public final class TaskJobs {
 
   private static SortedMap<String, JsonNode> sitesPart(JobSpec job) {
     ObjectNode keys =
-        withBothKeys(job).remove(List.of(OBJECTIVE, "keep", "stop-after", "evaluate", "study"));
+        withBothKeys(job)
+            .remove(
+                List.of(OBJECTIVE, "keep", "stop-after", "evaluate", "study", "validation-sites"));
     keys.withObjectProperty("aggregation").remove(BOUNDS);
     keys.withObjectProperty("round").remove(List.of("stall-millis", "evaluation-quorum"));
     SortedMap<String, JsonNode> sorted = new TreeMap<>();

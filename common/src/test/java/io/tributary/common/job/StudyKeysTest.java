@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.internal.JobStudy;
+import io.tributary.common.job.internal.ValidationJob;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -31,6 +32,32 @@ class StudyKeysTest {
     assertThat(JobStudy.asker(job, "operator ada")).isEqualTo("operator ada for study 007");
     assertThat(JobStudy.asker(job, "a".repeat(95))).startsWith("study 007: a");
     assertThat(JobStudy.asker(JobStudy.without(job), "operator ada")).isEqualTo("operator ada");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "analysis: {method: linear, outcome: {name: y}, covariates: [{name: x}]} | an analysis, such as trees or a regression: name the other",
+        "rounds: 0 | a job that trains nothing",
+        "model: {preset: gpt-tiny, personal: [head.*]} | model.personal",
+      })
+  void validationSitesNeedOneTrainedModel(String keys, String why) {
+    String job = "{name: j, validation-sites: [east], round: {cohort: 2}, %s}".formatted(keys);
+    assertThatThrownBy(() -> JobSpec.fromYaml(job))
+        .hasMessageContaining("validation-sites does not go with " + why);
+  }
+
+  @Test
+  void theValidationOfAMaskedPrivateJobKeepsTheNoiseAndNeedsNoCommittee() {
+    JobSpec job =
+        job(
+            "validation-sites: [e], round: {cohort: 3}, privacy: {protect: record, epsilon: 3, delta: 1.0e-5, masked: true, members: [a, b, c]}");
+    JobSpec validation = ValidationJob.planned(job);
+    assertThat(validation.privacy())
+        .isEqualTo(new PrivacyRules(PrivacyRules.Protect.RECORD, 3.0, 1e-5));
+    assertThat(validation.sites()).containsExactly("e");
+    assertThat(validation.rounds()).isZero();
   }
 
   @Test

@@ -8,6 +8,7 @@ import io.tributary.coordinator.round.SiteTasks;
 import io.tributary.coordinator.round.UpdateReceipt;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -84,6 +85,11 @@ public interface ModelStore {
 
   /** This model stays when newer ones are published, in place of the one that was named before. */
   void retain(String digest);
+
+  /** Returns the threshold that was fitted for the model that the job starts from, if any was. */
+  default Optional<Double> firstThreshold() {
+    return Optional.empty();
+  }
 
   /**
    * Makes an older model the one that the job's directory describes.

@@ -9,6 +9,7 @@ import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.Statistics;
+import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.model.KebabCase;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.Json;
@@ -271,7 +272,11 @@ final class RoundHistory {
         answers = answers.plus(reported.loss().answers());
       }
     }
-    Double threshold = new ThresholdCounts(answers.byThreshold()).best().orElse(null);
+    Double threshold =
+        (ValidationJob.isOne(context.spec())
+                ? context.models().firstThreshold()
+                : new ThresholdCounts(answers.byThreshold()).best())
+            .orElse(null);
     long answered = 0;
     List<RoundRecord.SiteLoss> sites = new ArrayList<>();
     for (Map.Entry<SiteName, SiteTask> entry : evaluation.tasks().entrySet()) {

@@ -174,7 +174,9 @@ final class JobTable {
               runId,
               name,
               spec,
-              spec.study() == null ? json : OPENING.concat(json.substring(opening(spec).size())),
+              opening(spec).equals(OPENING)
+                  ? json
+                  : OPENING.concat(json.substring(opening(spec).size())),
               job.state(),
               job.reason(),
               job.pseudonymKey(),
@@ -203,18 +205,25 @@ final class JobTable {
   }
 
   /**
-   * The bytes that sites get, with the study as a first key. A release that knows no studies thus
-   * refuses the job as one of a newer version, instead of losing its study.
+   * The bytes that sites get, with the study and the validation sites as first keys. A release that
+   * does not know them thus refuses the job as one of a newer version, instead of losing them.
    */
   private static ByteString storedJson(JobRow job) {
-    return job.spec().study() == null
+    return opening(job.spec()).equals(OPENING)
         ? job.jobJson()
         : opening(job.spec()).concat(job.jobJson().substring(OPENING.size()));
   }
 
-  /** A study's name needs no escapes. */
+  /** The names of studies and sites need no escapes. */
   private static ByteString opening(JobSpec job) {
-    return ByteString.copyFromUtf8("{\"study\":\"" + job.study() + "\",");
+    return ByteString.copyFromUtf8(
+        "{"
+            + (job.study() == null ? "" : "\"study\":\"" + job.study() + "\",")
+            + (job.validationSites() == null
+                ? ""
+                : "\"validation-sites\":[\""
+                    + String.join("\",\"", job.validationSites())
+                    + "\"],"));
   }
 
   private static Object[] columns(JobRow job) {

@@ -12,6 +12,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.exchange.Stage;
+import io.tributary.common.history.Histories;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
@@ -213,6 +214,13 @@ public final class FileModelStore implements ModelStore {
   /** Every fold goes through this hook. */
   public void foldThrough(FoldHook other) {
     hook = other;
+  }
+
+  @Override
+  public Optional<Double> firstThreshold() {
+    return ImportedModels.besideJob(models)
+        .kept(spec)
+        .flatMap(first -> Histories.of(first).threshold());
   }
 
   @Override

@@ -11,6 +11,7 @@ import io.tributary.common.page.Sheet;
 import io.tributary.common.store.Json;
 import io.tributary.common.tls.CertificateFiles;
 import io.tributary.common.tls.TlsMaterial;
+import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.internal.reports.JobReport;
 import io.tributary.coordinator.store.HomeLedger;
 import io.tributary.simulation.custom.CentralScores;
@@ -34,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  * @param warnings that a reader of the result must know, such as of a test set that the sites have
  *     too
  * @param comparison null unless it was asked for and the job completed
+ * @param externalValidation null unless the job names validation sites and completed
  */
 public record RunOutcome(
     SimulationOptions options,
@@ -43,7 +45,8 @@ public record RunOutcome(
     @Nullable OnTest test,
     Map<String, List<String>> refusals,
     List<String> warnings,
-    @Nullable ModelComparison comparison) {
+    @Nullable ModelComparison comparison,
+    @Nullable JobDetails externalValidation) {
   /** How the finished model does on the test set. */
   public record OnTest(@Nullable Double loss, @Nullable Scores scores) {}
 
@@ -57,6 +60,9 @@ public record RunOutcome(
     history().ifPresent(known -> json.put("modelHistory", known.fields()));
     if (comparison != null) {
       json.put("comparison", comparison.fields());
+    }
+    if (externalValidation != null) {
+      json.put("externalValidation", externalValidation);
     }
     if (test != null) {
       json.put("testLoss", test.loss());

@@ -14,6 +14,7 @@ import io.tributary.common.history.ClassCoverage;
 import io.tributary.common.history.Histories;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.JobClasses;
+import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDirectory;
@@ -35,6 +36,7 @@ import io.tributary.simulation.virtual.NamedSites;
 import io.tributary.simulation.virtual.Partition;
 import io.tributary.simulation.virtual.SimulatedData;
 import io.tributary.simulation.virtual.SimulatedRecords;
+import io.tributary.simulation.virtual.SimulatedValidation;
 import io.tributary.simulation.virtual.Simulation;
 import io.tributary.simulation.virtual.SimulationOptions;
 import io.tributary.simulation.virtual.SimulationResult;
@@ -197,13 +199,14 @@ public final class ScenarioRun {
     if (rows != null) {
       rows = rows.forRun(stated, partition, out, this::warn);
     }
-    if (stated.sites() != null) {
+    if (stated.sites() != null || stated.validationSites() != null) {
       Require.range("--sites", sites, 1, Partition.MAX_SITES);
       List<String> names =
           (rows == null ? data.runningText() : rows)
               .deal(stated, partition, sites, scenario.threads).keySet().stream()
                   .map(SiteName::value)
                   .toList();
+      NamedSites.requireValidationSites(stated, names);
       stated = NamedSites.among(stated, names, this::warn);
     }
     if (rows != null && FittedContext.applies(stated, written.orElseThrow())) {
@@ -252,7 +255,7 @@ public final class ScenarioRun {
     }
     long largest =
         dealt.deal(job, data.partition(), data.sites(), scenario.threads).entrySet().stream()
-            .filter(site -> job.sites() == null || job.sites().contains(site.getKey().value()))
+            .filter(site -> ValidationJob.trainsAt(job, site.getKey().value()))
             .mapToLong(site -> Datasets.of(job, site.getValue().data().get()).roughExamples())
             .max()
             .orElse(0);
@@ -303,6 +306,8 @@ public final class ScenarioRun {
 
     SmallSitesPreview.warning(options).ifPresent(this::warn);
     Map<String, List<String>> refusals = AnalysisPreview.check(options, this::warn);
+    SimulatedValidation validation =
+        options.job().validationSites() == null ? null : new SimulatedValidation(options);
     SimulationResult result = Simulation.run(options, listener.begins(options), cluster, written);
     ModelDirectory model =
         CoordinatorHome.job(out.resolve("coordinator"), stated.name()).modelDirectory();
@@ -327,7 +332,8 @@ public final class ScenarioRun {
         scenario.compare && result.isCompleted()
             ? BaselineRuns.compare(
                 options, model, test == null ? null : test.records(), listener.scoring())
-            : null);
+            : null,
+        validation != null && result.isCompleted() ? validation.run(model) : null);
   }
 
   private RunOutcome.OnTest onTest(JobSpec job, ModelDirectory model, TestSet test) {

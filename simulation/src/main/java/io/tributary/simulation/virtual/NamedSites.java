@@ -4,7 +4,10 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.usage.Require;
+import io.tributary.coordinator.round.Attendance;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -34,13 +37,15 @@ public final class NamedSites {
       keys.put("analysis", Kinds.with(job.analysis(), "sites", null));
     }
     List<String> members = job.privacy() == null ? null : job.privacy().members();
+    List<String> training =
+        here.stream().filter(site -> !ValidationJob.sites(job).contains(site)).toList();
     if (members != null && !here.containsAll(members)) {
       keys.put(
           "privacy",
           Kinds.with(
               job.privacy(),
               "members",
-              here.size() < members.size() ? null : here.subList(0, members.size())));
+              training.size() < members.size() ? null : training.subList(0, members.size())));
     }
     return Kinds.create(JobSpec.class, keys);
   }
@@ -53,7 +58,7 @@ public final class NamedSites {
   /** Those of the dealt sites that the job asks. The data of the others need not suit it. */
   static <T> SortedMap<SiteName, T> asked(JobSpec job, SortedMap<SiteName, T> dealt) {
     if (job.sites() == null) {
-      return dealt;
+      return job.validationSites() == null ? dealt : training(job, dealt);
     }
     List<String> missing = missing(job, dealt.keySet().stream().map(SiteName::value).toList());
     if (!missing.isEmpty()) {
@@ -63,6 +68,25 @@ public final class NamedSites {
     SortedMap<SiteName, T> asked = new TreeMap<>(dealt);
     asked.keySet().retainAll(job.sites().stream().map(SiteName::new).collect(Collectors.toSet()));
     return asked;
+  }
+
+  private static <T> SortedMap<SiteName, T> training(JobSpec job, SortedMap<SiteName, T> dealt) {
+    SortedMap<SiteName, T> training = new TreeMap<>(dealt);
+    training.keySet().removeIf(site -> !ValidationJob.trainsAt(job, site.value()));
+    return training;
+  }
+
+  /** No other site can stand in for one that only validates, and one must be left to train. */
+  public static void requireValidationSites(JobSpec job, List<String> here) {
+    for (String site : ValidationJob.sites(job)) {
+      Require.that(
+          here.contains(site),
+          "validation-sites names %s, but the simulated sites are %s: name some of these, or leave the key out"
+              .formatted(site, Attendance.names(here)));
+    }
+    Require.that(
+        here.size() > ValidationJob.sites(job).size(),
+        "validation-sites names all simulated sites: leave at least one to train");
   }
 
   private static List<String> missing(JobSpec job, List<String> here) {

@@ -7,6 +7,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
+import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.usage.Require;
 import java.util.Locale;
 
@@ -41,6 +42,7 @@ public final class SimulationRules {
       throw usage("--dropout is " + dropout + " but must be at least 0 and below 1");
     }
     Require.range("--sites", sites, 1, Partition.MAX_SITES);
+    sites -= ValidationJob.sites(job).size();
     if (job.sites() != null) {
       sites = Math.min(sites, job.sites().size());
     }

@@ -18,7 +18,8 @@ public final class HeldOutSplit {
 
   /**
    * Splits at least two texts. Where chance leaves one side empty, as it may among few texts, the
-   * text of the lowest draw is held out, or that of the highest is trained on.
+   * text of the lowest draw is held out, or that of the highest is trained on. A share of 1 holds
+   * all out.
    *
    * @param content the tokens or characters of a text
    */
@@ -37,7 +38,7 @@ public final class HeldOutSplit {
     }
     if (heldCount == 0) {
       held[lowest] = true;
-    } else if (heldCount == held.length) {
+    } else if (heldCount == held.length && heldOutShare < 1) {
       held[highest] = false;
     }
     this.heldOut = IntStream.range(0, held.length).filter(i -> held[i]).toArray();

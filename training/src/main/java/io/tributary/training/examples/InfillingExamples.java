@@ -30,7 +30,7 @@ public final class InfillingExamples extends WindowExamples {
    *
    * @param contextLength T of the model, at least 8
    * @param share of the tokens that is cut out, in (0, 0.5]
-   * @param heldOutShare part to evaluate on, in [0, 0.5]
+   * @param heldOutShare part to evaluate on, in [0, 0.5] or 1
    * @param seed of the job
    * @throws IllegalArgumentException if the tokenizer has no sentinels
    */

@@ -24,7 +24,7 @@ public final class LabelledExamples implements SplitExamples {
    *
    * @param texts at least 2
    * @param contextLength T of the model
-   * @param heldOutShare part to evaluate on, in [0, 0.5]: the chance of each text
+   * @param heldOutShare part to evaluate on, in [0, 0.5] or 1: the chance of each text
    * @param seed of the job
    */
   public LabelledExamples(

@@ -25,7 +25,7 @@ public final class MaskedExamples extends WindowExamples {
    *
    * @param contextLength T of the model
    * @param share of the tokens that is hidden, in (0, 1)
-   * @param heldOutShare part to evaluate on, in [0, 0.5]
+   * @param heldOutShare part to evaluate on, in [0, 0.5] or 1
    * @param seed of the job
    * @throws IllegalArgumentException if the tokenizer has no mask or T is too short
    */

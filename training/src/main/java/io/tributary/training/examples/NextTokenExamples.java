@@ -10,7 +10,7 @@ public final class NextTokenExamples extends WindowExamples {
    * Splits a text.
    *
    * @param contextLength T of the model
-   * @param heldOutShare part to evaluate on, in [0, 0.5]
+   * @param heldOutShare part to evaluate on, in [0, 0.5] or 1
    * @param seed of the job
    */
   public NextTokenExamples(TextTokens text, int contextLength, double heldOutShare, long seed) {

@@ -56,7 +56,7 @@ abstract class WindowExamples implements SplitExamples {
    * @param text at least 2 tokens
    * @param stride tokens from one window's start to the next one's
    * @param lookahead tokens of a window beyond its stride: 1 for a causal model, else 0
-   * @param heldOutShare part to evaluate on, in [0, 0.5]
+   * @param heldOutShare part to evaluate on, in [0, 0.5] or 1
    * @param seed where the blocks lie
    */
   WindowExamples(
@@ -75,7 +75,7 @@ abstract class WindowExamples implements SplitExamples {
       throw new IllegalArgumentException(
           "windows have " + (stride + lookahead) + " tokens: they must have at least 2");
     }
-    if (!(heldOutShare >= 0 && heldOutShare <= 0.5)) {
+    if (!(heldOutShare >= 0 && heldOutShare <= 0.5) && heldOutShare != 1) {
       throw new IllegalArgumentException(
           "validation share is " + heldOutShare + ": it must be between 0 and 0.5");
     }
@@ -100,6 +100,9 @@ abstract class WindowExamples implements SplitExamples {
   }
 
   private static List<Region> placeBlocks(long length, int stride, double share, long seed) {
+    if (share == 1) {
+      return List.of(new Region(0, length));
+    }
     long total = Math.round((double) length * share);
     if (total < 2 || length < MIN_TO_HOLD_OUT) {
       return List.of();

@@ -84,6 +84,9 @@ public final class ReviewOpening {
       if (program.releases().isEmpty()) {
         sentences.add("The job only evaluates a model, so no model update leaves.");
       }
+      if (job.data().heldOutShare() == 1) {
+        sentences.add("All of this site's records are its validation set.");
+      }
       sentences.add(ofEvaluations(job, leaving));
       if (job.protectsRecords()) {
         sentences.add(
@@ -169,7 +172,9 @@ public final class ReviewOpening {
                 + "the job's privacy cost here."
             : leaving.withheld().isEmpty()
                 ? ". Where the model has scores, it also sees counts or sums of labels and predictions"
-                    + (job.masksUpdates() ? "." : ", and which classes this site trains on.")
+                    + (job.masksUpdates() || job.rounds() == 0
+                        ? "."
+                        : ", and which classes this site trains on.")
                 : ".");
   }
 

@@ -4,9 +4,9 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 
 /**
- * Separates a job from its study. Only the coordinator acts on the study, and older sites refuse a
- * key that they do not know. So sites get the job without it, and it is no part of the job's
- * digest.
+ * Separates a job from its study and its validation sites. Only the coordinator acts on these, and
+ * older sites refuse a key that they do not know. So sites get the job without them, and they are
+ * no part of the job's digest.
  */
 public final class JobStudy {
   /** A site cuts off the rest of that text. */
@@ -16,7 +16,8 @@ public final class JobStudy {
 
   /** Returns the job as its sites know it. */
   public static JobSpec without(JobSpec job) {
-    return job.study() == null ? job : Kinds.with(job, "study", null);
+    JobSpec known = job.study() == null ? job : Kinds.with(job, "study", null);
+    return job.validationSites() == null ? known : Kinds.with(known, ValidationJob.KEY, null);
   }
 
   /**

@@ -47,9 +47,18 @@ public final class JobFigures {
   private final JobSpec job;
 
   JobFigures(Ledger ledger, JobRow row) {
+    this(ledger, row, row.spec());
+  }
+
+  private JobFigures(Ledger ledger, JobRow row, JobSpec job) {
     this.ledger = ledger;
     this.row = row;
-    this.job = row.spec();
+    this.job = job;
+  }
+
+  /** Returns the figures that name states and scores as another job does. */
+  JobFigures with(JobSpec other) {
+    return new JobFigures(ledger, row, other);
   }
 
   static JobRow named(Ledger ledger, String name) {

@@ -162,6 +162,8 @@ public final class JobReport {
     sections.addAll(ClassFigures.table(job, kept, history));
     sections.addAll(JobFigures.calibration(kept));
     JobViews views = new JobViews(ledger, home, JobRow::shownState);
+    sections.addAll(
+        ValidationSections.of(figures, job, view, views.validation(row, view).orElse(null)));
     sections.addAll(0, JobFigures.notes(views.notesWithCheckpoint(row, () -> history)));
     sections.addAll(JobFigures.contributors(job, views.contributors(row, history)));
     sections.add(0, new Sheet.Head(job.name(), state(figures), List.of(), results));

@@ -7,6 +7,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.ShownState;
+import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Cell;
 import io.tributary.common.page.Sheet.Look;
@@ -131,6 +132,7 @@ public final class LiveSheet {
     sections.addAll(byClass);
     curves.stream().skip(1).forEach(sections::add);
     sections.addAll(calibration);
+    sections.addAll(ValidationSections.of(figures, job, view, details.externalValidation()));
     sections.addAll(List.of(rounds, settings, log.advance(view.round()), yaml));
     return new Sheet(sections);
   }
@@ -203,6 +205,7 @@ public final class LiveSheet {
     if (!named.isEmpty()) {
       own.keySet().retainAll(Set.copyOf(named));
     }
+    own.keySet().removeAll(ValidationJob.sites(job));
     boolean othersRun =
         all.stream()
             .anyMatch(other -> JobViews.state(other) == ShownState.RUNNING && !other.equals(view));

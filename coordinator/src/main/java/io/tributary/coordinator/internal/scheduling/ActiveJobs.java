@@ -6,6 +6,7 @@ import io.tributary.common.base.Submission;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.internal.JobStudy;
 import io.tributary.common.job.internal.ShownState;
+import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.ChunkSet;
@@ -554,9 +555,8 @@ final class ActiveJobs {
 
   /** Tells a site a job's state, and asks it for its answer if the job runs. */
   void announce(JobRow row, SiteName site) {
-    List<String> named = row.spec().namedSites();
     Optional<Job> job = find(row.runId()).filter(found -> !found.runner.done().isDone());
-    if (!named.isEmpty() && !named.contains(site.value())) {
+    if (!ValidationJob.trainsAt(row.spec(), site.value())) {
       job.ifPresent(any -> leases.withhold(row.runId(), site, true));
       return;
     }

@@ -1,5 +1,6 @@
 package io.tributary.coordinator.internal.scheduling;
 
+import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.job.SiteNeed;
 import io.tributary.coordinator.ledger.AnswerRow;
@@ -72,6 +73,7 @@ final class JobAnswers {
       return named;
     }
     Set<SiteName> all = membership.all();
+    all.removeIf(site -> !concerns(site));
     answers.values().stream() // one that was revoked since is still named
         .filter(answer -> answer.kind() == AnswerRow.Kind.ACCEPTED)
         .forEach(answer -> all.add(answer.site()));
@@ -93,7 +95,9 @@ final class JobAnswers {
 
   /** Whether the job is for this site at all. */
   boolean concerns(SiteName site) {
-    return named.isEmpty() || named.contains(site);
+    return named.isEmpty()
+        ? ValidationJob.trainsAt(job.spec(), site.value())
+        : named.contains(site);
   }
 
   AnswerRow of(SiteName site) {

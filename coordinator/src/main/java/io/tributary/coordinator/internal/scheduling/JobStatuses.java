@@ -3,6 +3,7 @@ package io.tributary.coordinator.internal.scheduling;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.ShownState;
+import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
@@ -75,7 +76,8 @@ final class JobStatuses {
 
   private static List<SiteName> namedIn(JobSpec job) {
     return Stream.concat(
-            job.namedSites().stream().map(SiteName::new),
+            Stream.concat(job.namedSites().stream(), ValidationJob.sites(job).stream())
+                .map(SiteName::new),
             job.masksUpdates() ? JobMasks.named(job).stream() : Stream.empty())
         .toList();
   }
@@ -92,7 +94,12 @@ final class JobStatuses {
 
   JobDetails details(String name) {
     JobRow job = views.named(name);
-    JobDetails details = views.details(job, withAbsent(views.of(job)), statusOf(job));
+    JobDetails stored = views.details(job, withAbsent(views.of(job)), statusOf(job));
+    JobDetails validation = stored.externalValidation();
+    JobDetails details = // only this process knows whom a job waits for
+        validation != null && active.find(validation.job().runId()).isPresent()
+            ? Kinds.with(stored, "external-validation", details(validation.job().job()))
+            : stored;
     return active
         .find(job.runId())
         .filter(any -> !job.state().isEnded())

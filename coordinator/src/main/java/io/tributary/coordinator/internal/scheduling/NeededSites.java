@@ -4,6 +4,7 @@ import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.internal.JobClasses;
+import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.job.Hold;
 import io.tributary.coordinator.job.Timer;
@@ -62,11 +63,13 @@ public final class NeededSites {
     this.patient =
         membership.mode() == Membership.Mode.SERVING
             && job.spec().analysis() == null
-            && stated
-                .filter(
-                    keys ->
-                        !keys.states(Submission.QUORUM) && !keys.states("round.start-wait-millis"))
-                .isPresent();
+            && (ValidationJob.isOne(job.spec())
+                || stated
+                    .filter(
+                        keys ->
+                            !keys.states(Submission.QUORUM)
+                                && !keys.states("round.start-wait-millis"))
+                    .isPresent());
     this.awaitsAnswers = openKeys.contains(Submission.QUORUM) && Exchanges.areIn(job.spec());
     this.week =
         new Countdown(

@@ -13,6 +13,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.TaskJobs;
 import io.tributary.common.job.internal.ShownState;
+import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.older.EarlierDefaults;
 import io.tributary.common.older.StatedTimes;
 import io.tributary.common.program.AnalysisProgram;
@@ -31,6 +32,7 @@ import io.tributary.coordinator.internal.housekeeping.JobEraser;
 import io.tributary.coordinator.internal.scheduling.ActiveJobs.Job;
 import io.tributary.coordinator.internal.sites.BaseSender;
 import io.tributary.coordinator.internal.sites.ConnectedSites;
+import io.tributary.coordinator.internal.views.ExternalValidation;
 import io.tributary.coordinator.internal.views.JobHistories;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.DataCoverage;
@@ -269,6 +271,12 @@ public final class ServedJobs implements Jobs {
     if (ledger.jobNamed(submitted.name()).isPresent()) {
       throw nameTaken(submitted);
     }
+    if (submitted.validationSites() != null) {
+      JobSpec validation = ValidationJob.planned(submitted);
+      if (ledger.jobNamed(validation.name()).isPresent()) {
+        throw nameTaken(validation);
+      }
+    }
     requireServing();
     JobSpec job = AnalysisProgram.inNewestFormat(StatedTimes.unmarked(submitted));
     List<JobSpec> fallbacks =
@@ -386,7 +394,29 @@ public final class ServedJobs implements Jobs {
         clearAway(row); // a crash may have come between a job's end and its clearing up
       }
     }
+    all.forEach(this::validate); // a crash may have come between a job's end and this
     startQueued();
+  }
+
+  /** Submits a completed job's validation, once. A simulation runs that by itself. */
+  private void validate(JobRow row) {
+    JobSpec job = row.spec();
+    if (job.validationSites() == null
+        || row.state() != JobState.COMPLETED
+        || !active.membership().isDeployed()) {
+      return;
+    }
+    JobView trained = views.of(row);
+    if (trained.modelDirectory() == null
+        || ExternalValidation.inLedger(ledger, job, trained).isPresent()) {
+      return;
+    }
+    try {
+      JobSpec validation = ValidationJob.of(job, trained.modelDigest());
+      add(new Submission(validation, List.of()), ledger.submitter(row.runId()).orElse(""));
+    } catch (UserErrorException e) {
+      LOG.warn("job={} is not validated: {}", row.name(), e.getMessage());
+    }
   }
 
   /** Starts what waits while slots are free. */
@@ -530,6 +560,7 @@ public final class ServedJobs implements Jobs {
       fail(cannotGoOn);
       return;
     }
+    validate(now);
     if (now.shownState().isEnded()) {
       statuses.ended(now, withSites(now, summary.orElseThrow()));
     }

@@ -6,6 +6,7 @@ import io.tributary.common.base.Submission;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.RoundRules;
+import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.older.KnownFallbacks;
 import io.tributary.common.time.Timeout;
 import io.tributary.common.tls.SiteName;
@@ -340,6 +341,7 @@ final class SharedDefaults {
     return (job.namedSites().isEmpty()
             ? membership.all().stream()
             : job.namedSites().stream().map(SiteName::new))
+        .filter(site -> !ValidationJob.sites(job).contains(site.value()))
         .filter(site -> !membership.isEjected(site) && !membership.isStranger(site))
         .sorted()
         .toList();

@@ -7,6 +7,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.history.ModelHistory;
 import io.tributary.common.job.internal.JobClasses;
+import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.v1.JobRemark;
 import io.tributary.common.wire.v1.Verdict;
@@ -63,9 +64,8 @@ final class SiteRemarks {
     remarks.forEach(remark -> byJob.put(remark.getJobDigest(), remark));
     for (JobRow job : remarks.isEmpty() ? List.<JobRow>of() : ledger.jobs()) {
       JobRemark remark = byJob.get(job.jobDigest().toProto());
-      List<String> named = job.spec().namedSites();
       try {
-        if (remark != null && (named.isEmpty() || named.contains(site.value()))) {
+        if (remark != null && ValidationJob.trainsAt(job.spec(), site.value())) {
           take(site, job, remark);
         }
       } catch (UserErrorException e) {

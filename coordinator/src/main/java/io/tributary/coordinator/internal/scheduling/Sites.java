@@ -6,6 +6,7 @@ import io.tributary.common.base.Submission;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.JobStudy;
+import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.older.StatedTimes;
 import io.tributary.common.receipts.LogEntry;
@@ -255,8 +256,8 @@ public final class Sites {
             new Poll(),
             new CompletableFuture<>());
     checks.put(id, check);
+    check.awaited().removeIf(site -> !ValidationJob.trainsAt(job, site.value()));
     if (!job.namedSites().isEmpty()) {
-      check.awaited().removeIf(site -> !job.namedSites().contains(site.value()));
       jobs.membership().refresh();
       for (String site : job.namedSites()) {
         boolean unknown = jobs.membership().isStranger(new SiteName(site));
@@ -430,9 +431,8 @@ public final class Sites {
         reminders.of(site).forEach(releases -> connected.send(site, releases));
       }
       for (Envelope entry : closed.newestEntries()) { // before a job's end, which may end a site
-        List<String> named =
-            ledger.job(entry.getLogEntries().getRunId()).orElseThrow().spec().namedSites();
-        if (named.isEmpty() || named.contains(site.value())) {
+        JobSpec job = ledger.job(entry.getLogEntries().getRunId()).orElseThrow().spec();
+        if (ValidationJob.trainsAt(job, site.value())) {
           boolean unusedSent = connected.send(site, entry);
         }
       }

@@ -80,6 +80,10 @@ public record SiteVersion(List<String> capabilities) {
               Caller.SOLVED_HEADS_2,
               "a continued head, a solved head of this size, or with this encoding or server optimizer",
               Exchanges::needSecondVersion),
+          new Need(
+              Caller.WHOLE_VALIDATION,
+              "validation on all of its texts or images",
+              job -> job.data().features() == null && job.data().heldOutShare() == 1),
           new Need(Caller.CORRECTIONS, JobSpec::correctsExternally),
           new Need(Caller.TEXT_TASKS, JobSpec::readsAnnotations),
           new Need(

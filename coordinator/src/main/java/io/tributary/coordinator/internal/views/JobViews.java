@@ -6,6 +6,7 @@ import io.tributary.common.base.StatedJob;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.ShownState;
+import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.store.Json;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.TaskId;
@@ -37,6 +38,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.IntFunction;
@@ -135,7 +137,18 @@ public final class JobViews {
         view,
         status,
         notesWithCheckpoint(row, status::history),
-        contributors(row, status.history()));
+        contributors(row, status.history()),
+        validation(row, view).orElse(null));
+  }
+
+  /** Returns the job that scores a job's model at its validation sites, once there is one. */
+  public Optional<JobDetails> validation(JobRow row, JobView view) {
+    return ExternalValidation.of(
+        ledger,
+        home,
+        row.spec(),
+        view,
+        found -> details(found, of(found), status(found, new TreeSet<>())));
   }
 
   /** Returns {@link #notes} after those on the kept checkpoint, which a summary names by itself. */
@@ -356,9 +369,8 @@ public final class JobViews {
                 site.site(), here, site.state(), null, null, site.reason(), site.rejoins()));
       }
     }
-    List<String> named = row.spec().namedSites();
     for (SiteName site : there) {
-      if (named.isEmpty() || named.contains(site.value())) {
+      if (ValidationJob.trainsAt(row.spec(), site.value())) {
         sites.putIfAbsent(
             site.value(), new JobStatus.Site(site.value(), true, "idle", null, null, null, 0));
       }

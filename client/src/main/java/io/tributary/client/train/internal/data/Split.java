@@ -229,7 +229,8 @@ public sealed interface Split {
 
     @Override
     public LocalPlan plan(JobSpec job) {
-      return planOf(job, trainingCount(), examples.heldOutTargets());
+      return planOf(
+          job, job.data().heldOutShare() == 1 ? 1 : trainingCount(), examples.heldOutTargets());
     }
 
     @Override

@@ -1,0 +1,90 @@
+package io.tributary.coordinator.internal.reports;
+
+import io.tributary.common.config.Kinds;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Scores;
+import io.tributary.common.job.internal.ValidationJob;
+import io.tributary.common.page.Sheet;
+import io.tributary.common.page.Sheet.Cell;
+import io.tributary.common.page.Sheet.Look;
+import io.tributary.common.page.Sheet.Section;
+import io.tributary.coordinator.JobDetails;
+import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.internal.views.ExternalValidation;
+import io.tributary.coordinator.internal.views.JobViews;
+import io.tributary.coordinator.internal.views.ShownLoss;
+import io.tributary.coordinator.job.RoundRecord;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** The scores of a job's validation sites, for its page and its report. */
+final class ValidationSections {
+  private ValidationSections() {}
+
+  /** Empty for a job without such sites. */
+  static List<Section> of(
+      JobFigures ofJob, JobSpec job, JobView trained, @Nullable JobDetails validation) {
+    if (job.validationSites() == null) {
+      return List.of();
+    } else if (validation == null) {
+      return List.of(
+          new Sheet.Prose(
+              ExternalValidation.TITLE,
+              Look.PLAIN,
+              List.of(ExternalValidation.whyNone(job, trained))));
+    }
+    JobSpec scoring = ValidationJob.planned(job);
+    JobFigures figures = ofJob.with(scoring);
+    JobView view = validation.job();
+    Optional<RoundRecord> record = validation.status().history().stream().findFirst();
+    Map<String, Cell> facts =
+        Sheet.facts(
+            "job", view.job(), "state", figures.state(JobViews.state(view), 0, view.reason()));
+    facts.putAll(figures.results(view, record));
+    facts.put("how", Cell.of(ExternalValidation.legend(job)));
+    List<Section> parts = new ArrayList<>();
+    JobWaits.absent(view).ifPresent(parts::add);
+    record.ifPresent(found -> parts.add(bySite(scoring, found.heldOut())));
+    parts.addAll(ClassFigures.table(scoring, record, List.of()));
+    parts.addAll(JobFigures.calibration(record));
+    List<Section> sections = new ArrayList<>();
+    sections.add(new Sheet.Facts(ExternalValidation.TITLE, facts));
+    parts.forEach(part -> sections.add(retitled(part)));
+    return sections;
+  }
+
+  private static Section bySite(JobSpec scoring, RoundRecord.HeldOut scored) {
+    return new Sheet.Table(
+        "Sites",
+        List.of("site", "examples", "loss", JobFigures.scoreName(scoring), "AUC", "remark"),
+        scored.sites().stream().map(site -> row(scoring, site)).toList());
+  }
+
+  private static List<Object> row(JobSpec scoring, RoundRecord.SiteLoss site) {
+    Optional<Scores> scores = Optional.ofNullable(site.scores());
+    return Sheet.row(
+        site.site(),
+        site.exampleCount(),
+        site.loss() == null ? null : ShownLoss.of(scoring, site.loss()),
+        scores.map(Scores::headline).orElse(null),
+        scores.map(Scores::auc).orElse(null),
+        site.reason());
+  }
+
+  /** The job's own validation has sections of the same titles. */
+  private static Section retitled(Section part) {
+    String title = part.title();
+    return (Section)
+        Kinds.with(
+            (Record) part,
+            "title",
+            ExternalValidation.TITLE
+                + ": "
+                + title.substring(0, 1).toLowerCase(Locale.ROOT)
+                + title.substring(1));
+  }
+}
