@@ -262,6 +262,7 @@ public final class ServedJobs implements Jobs {
     // The plain YAML of a table comes without the fallbacks that a command would add.
     Submission given =
         sent.stated()
+            .filter(any -> active.membership().isDeployed())
             .filter(
                 any -> sent.job().data().features() != null && sent.withoutStatedKeys().isPlain())
             .map(stated -> EarlierDefaults.withFallbacks(stated, sent.job()))
