@@ -18,7 +18,8 @@ def check(directory: Path, outcome: str, objective: str, classes: int) -> None:
     def column(name: str) -> list[float]:
         return [float(row[name] or "nan") for row in rows]
 
-    arms = [[float(row["arm"] == arm) for row in rows] for arm in ("<5", "mäßig", "z")]
+    read = [row["arm"].replace("unlisted", "z") for row in rows]
+    arms = [[float(value == arm) for value in read] for arm in ("<5", "mäßig", "z")]
     x = np.array([column("dose"), column("age"), *arms]).T
     y = np.array(column(outcome))
     held = np.array(column("held")) == 1
@@ -30,7 +31,9 @@ def check(directory: Path, outcome: str, objective: str, classes: int) -> None:
     names = ["dose", "age", "arm=lt5", "arm=mäßig", "arm=z"]
     assert_allclose(exported.predict(xgb.DMatrix(x, feature_names=names)), ours, atol=near)
 
-    parameters = {"objective": objective, "max_depth": 3, "eta": 0.5, "min_child_weight": 3}
+    size = found.get("tuning", {"depth": 3, "iterations": 4})
+    depth = size["depth"]
+    parameters = {"objective": objective, "max_depth": depth, "eta": 0.5, "min_child_weight": 3}
     training = xgb.DMatrix(x[~held], y[~held])
     if classes > 2:
         parameters["num_class"] = classes
@@ -38,7 +41,8 @@ def check(directory: Path, outcome: str, objective: str, classes: int) -> None:
         training.set_base_margin(np.tile(priors, (training.num_row(), 1)))
     else:
         parameters["base_score"] = y[~held].mean()
-    assert_allclose(xgb.train(parameters, training, 4).predict(training), ours[~held], atol=near)
+    grown = xgb.train(parameters, training, size["iterations"])
+    assert_allclose(grown.predict(training), ours[~held], atol=near)
 
     validation = xgb.DMatrix(x[held], y[held], feature_names=names)
     loss = float(exported.eval(validation).rpartition(":")[2])

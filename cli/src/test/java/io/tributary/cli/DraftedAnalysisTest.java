@@ -268,10 +268,10 @@ class DraftedAnalysisTest extends ExampleFederation {
   }
 
   @ParameterizedTest
-  @CsvSource({"5, 2, 6, 64", "751, 2, 3, 16", "50, 32, 2, 16"})
+  @CsvSource({"5, 2, 6, 64, 0.1", "751, 2, 3, 16, 0.1", "60, 32, 2, 16, 0.2"})
   @Tag("slow")
-  void draftedTreesAreSmallerForManyColumnsOrClasses(int width, int classes, int depth, int bins)
-      throws IOException {
+  void draftedTreesAreSmallerForManyColumnsOrClasses(
+      int width, int classes, int depth, int bins, double rate) throws IOException {
     Random random = new Random(5);
     table(
         IntStream.range(0, width).mapToObj(c -> "x" + c + ",").collect(Collectors.joining()) + "y",
@@ -288,7 +288,13 @@ class DraftedAnalysisTest extends ExampleFederation {
           .contains("752 columns", "takes 200", "--covariates");
     }
     assertThat(rules.trees())
-        .isEqualTo(TreeRules.builder().tune(true).maxDepth(depth).maxBins(bins).build());
+        .isEqualTo(
+            TreeRules.builder()
+                .tune(true)
+                .maxDepth(depth)
+                .maxBins(bins)
+                .learningRate(rate)
+                .build());
   }
 
   @ParameterizedTest

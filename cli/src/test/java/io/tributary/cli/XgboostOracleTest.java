@@ -31,7 +31,7 @@ class XgboostOracleTest extends ExampleFederation {
         .formatted(
             lost ? "" : dose / 10.0,
             age,
-            i % 13 == 0 ? "" : List.of("<5", "mäßig", "z").get(arm),
+            i % 13 == 0 ? "" : List.of("<5", "mäßig", i % 5 == 0 ? "unlisted" : "z").get(arm),
             i % 4 == 0 ? 1 : 0,
             10 * cost,
             cost > 1 ? 1 : 0,
@@ -57,11 +57,11 @@ class XgboostOracleTest extends ExampleFederation {
           analysis:
             method: trees
             outcome: {name: %s, values: %s}
-            covariates: [dose, age, {name: arm, values: ["<5", mäßig, z]}]
+            covariates: [dose, age, {name: arm, values: ["<5", mäßig, z], unseen: z}]
             least-cell: 1
-            trees: {count: 4, learning-rate: 0.5, min-child-weight: 3, validation-column: held}
+            trees: {count: 4, learning-rate: 0.5, min-child-weight: 3, validation-column: held, max-depth: 3, tune: %s}
           """
-              .formatted(name, outcome.getValue()));
+              .formatted(name, outcome.getValue(), name.equals("grade")));
       Files.writeString(
           directory.resolve(name + "-findings.json"),
           json("simulate --job ~j.yaml --data ~t.csv --sites 2 --out ~" + name)

@@ -14,9 +14,19 @@ final class DraftTrees {
   /** A site then sends about 2 MB in the largest of some hundred rounds. */
   private static final int MAX_SUMS = 1 << 18;
 
+  /** Stumps learn no interaction, so the second level is worth more sums. */
+  private static final int MAX_SUMS_OF_DEPTH_2 = 1 << 21;
+
+  /** XGBoost's softmax doubles each Hessian, and so halves each step. */
+  private static final String RATE_OF_SOFTMAX = ", learning-rate: 0.2";
+
   private record Size(int depth, int bins) {
-    String keys() {
-      return "trees: {tune: true, max-depth: %s, max-bins: %s}".formatted(depth, bins);
+    String keys(String more) {
+      return "trees: {tune: true, max-depth: %s, max-bins: %s%s}".formatted(depth, bins, more);
+    }
+
+    int maxSums() {
+      return depth <= 2 ? MAX_SUMS_OF_DEPTH_2 : MAX_SUMS;
     }
   }
 
@@ -37,16 +47,16 @@ final class DraftTrees {
   /** Completes a job whose text ends inside its analysis block. */
   static String complete(String start) {
     AnalysisRules rules =
-        JobSpec.fromYaml(start + "  " + SIZES.get(0).keys() + "\nround: {cohort: 1}").analysis();
-    int fits = 0;
-    while (fits + 1 < SIZES.size() && sums(rules, SIZES.get(fits + 1)) <= MAX_SUMS) {
-      fits++;
-    }
+        JobSpec.fromYaml(start + "  " + SIZES.get(0).keys("") + "\nround: {cohort: 1}").analysis();
+    int fitting =
+        (int) SIZES.stream().takeWhile(size -> sums(rules, size) <= size.maxSums()).count();
     return start
         + "  "
-        + SIZES.get(fits).keys()
+        + SIZES
+            .get(Math.max(0, fitting - 1))
+            .keys(rules.outcome().levels().size() > 2 ? RATE_OF_SOFTMAX : "")
         + "  # the validation loss chooses the depth, and when to stop: docs/reference/trees.md\n"
-        + (fits + 1 < SIZES.size()
+        + (fitting < SIZES.size()
             ? "  "
                 + JobDraft.ASSUMED
                 + "max-depth or max-bins is below its default, to keep the histograms of so many columns and classes small\n"
