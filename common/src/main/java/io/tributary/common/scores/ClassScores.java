@@ -1,5 +1,6 @@
 package io.tributary.common.scores;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,6 @@ public record ClassScores(
     @Nullable Interval aucInterval,
     double majorityP,
     @Nullable Calibration calibration,
-    @Nullable Double brier,
-    @Nullable Double averagePrecision,
-    @Nullable List<Threshold> thresholds) {}
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Double brier,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Double averagePrecision,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<Threshold> thresholds) {}

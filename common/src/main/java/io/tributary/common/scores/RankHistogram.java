@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record RankHistogram(List<Long> counts) {
   /** Log-odds beyond this fall into the outer bins. */
-  private static final int MOST_LOG_ODDS = 32;
+  static final int MOST_LOG_ODDS = 32;
 
   /** An AUC is withheld if the order within bins could move it by more. */
   private static final double MOST_DOUBT = 0.05;

@@ -80,7 +80,7 @@ public final class ScoreSections {
         .toPlainString();
   }
 
-  private static List<Sheet.Section> groups(Calibration calibration) {
+  static List<Sheet.Section> groups(Calibration calibration) {
     List<ProbabilityPlot.Point> points = new ArrayList<>();
     List<List<Object>> rows = new ArrayList<>();
     for (Calibration.Group group : calibration.groups()) {

@@ -119,7 +119,17 @@ record TreesView(AnalysisRules rules, BoostedTrees found) implements FindingsVie
                     + (of.onlyAnswer() == null
                         ? ""
                         : " The most probable class is " + of.onlyAnswer() + " in every row."))));
-    sections.addAll(ScoreSections.of(scores));
+    if (of.thresholds() != null || of.calibration() == null) {
+      sections.addAll(ScoreSections.of(scores));
+    } else {
+      sections.addAll(ScoreSections.groups(of.calibration()));
+      sections.add(
+          new Sheet.Prose(
+              "Further scores",
+              Sheet.Look.PLAIN,
+              List.of(
+                  "These trees are stored as earlier releases read them, without average precision, Brier score, calibration slope and thresholds. `evaluate` computes those, and so does a job with analysis.trees.tune.")));
+    }
     return sections;
   }
 

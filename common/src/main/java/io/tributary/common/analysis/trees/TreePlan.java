@@ -26,6 +26,7 @@ final class TreePlan {
   final AnalysisRules rules;
   final TreeRules trees;
   final long seed;
+  final boolean hasFirstFormat;
   final List<String> classes;
   final TreeLoss loss;
   final int columns;
@@ -46,6 +47,7 @@ final class TreePlan {
     rules = plan.rules();
     trees = rules.trees();
     seed = plan.seed();
+    hasFirstFormat = plan.hasFirstFormat();
     classes = rules.outcome().levels();
     if (!classes.isEmpty()) {
       Checks.range("the number of analysis.outcome.values", classes.size(), 2, MAX_CLASSES);

@@ -4,7 +4,9 @@ import io.tributary.common.analysis.Moments;
 import io.tributary.common.analysis.SumReader;
 import io.tributary.common.analysis.SumWriter;
 import io.tributary.common.analysis.result.BoostedTrees;
+import io.tributary.common.scores.ClassCounts;
 import io.tributary.common.scores.DenseCounts;
+import io.tributary.common.scores.FirstTreeScores;
 import java.util.stream.IntStream;
 
 /** The sums of the last round, which score the trees on the validation set. */
@@ -44,9 +46,12 @@ final class ValidationSums {
               Math.sqrt(variance),
               variance > 0 ? 1 - squared / variance : null));
     }
+    ClassCounts counts = DenseCounts.sparse(sums.wholes(words(plan)), plan.classes.size());
+    int leastCell = plan.rules.cellBound();
     return new BoostedTrees.Validation(
-        DenseCounts.sparse(sums.wholes(words(plan)), plan.classes.size())
-            .scores(plan.classes, rows, plan.rules.cellBound()),
+        plan.hasFirstFormat
+            ? FirstTreeScores.of(counts, plan.classes, rows, leastCell)
+            : counts.scores(plan.classes, rows, leastCell),
         null);
   }
 

@@ -15,6 +15,8 @@ import io.tributary.common.analysis.result.BoostedTrees;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.program.AnalysisProgram;
 import io.tributary.common.random.CounterRandom;
+import io.tributary.common.store.FloatFile;
+import io.tributary.common.store.Sha256;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.Collections;
@@ -153,7 +155,7 @@ class BoostingTest {
   void tuningGivesTheStatedTreesWithTheLowestValidationLoss(int classes, int count)
       throws IOException {
     String keys =
-        COLUMNS
+        COLUMNS.replace("r]", "r], unseen: r")
             + "outcome: "
             + OUTCOMES.get(classes - 1)
             + ", trees: {learning-rate: 0.5, max-bins: 8, ";
@@ -197,6 +199,19 @@ class BoostingTest {
     assertThat(findings(tuned).validation()).isEqualTo(findings(stated).validation());
     assertThat(findings(tuned).losses()).isEqualTo(findings(stated).losses());
     assertThat(findings(stated).tuning()).isNull();
+  }
+
+  /** The digests are from before format 4. Older sites read no other state. */
+  @ParameterizedTest
+  @CsvSource({"1, 92ead0b3a7bf79dd", "2, d17229cb7b2f32c0", "3, fa232ed1192ca941"})
+  void treesWithoutNewKeysKeepEveryBit(int classes, String digest) throws IOException {
+    AnalysisPlan plan =
+        plan(
+            COLUMNS
+                + "trees: {count: 3, max-bins: 8, learning-rate: 0.5}, outcome: "
+                + OUTCOMES.get(classes - 1));
+    float[] weights = run(plan, List.of(interacting(plan, classes))).weights();
+    assertThat(Sha256.hex(FloatFile.bytes(weights).array())).startsWith(digest);
   }
 
   @Test
