@@ -133,11 +133,11 @@ class ValidationSitesTest extends ExampleFederation {
   }
 
   @Test
-  void aConnectedSiteIsNotDrawnAndOneThatNeverComesIsNamed() throws Exception {
+  void anOpenCohortLeavesThemOutAndOneThatNeverComesIsNamed() throws Exception {
     federate("patients");
     run(0, "certs issue --dir ~pki --site west");
     change("job.yaml", "rounds: 15", "rounds: 3\nvalidation-sites: [south, west]");
-    change("job.yaml", "cohort: 2", "cohort: 1, start-wait-millis: 2000");
+    change("job.yaml", "cohort: 2", "start-wait-millis: 2000");
     start("north", "south");
     while (json("site list --config ~coordinator.yaml").findValues("connected").stream()
             .filter(JsonNode::asBoolean)
@@ -145,7 +145,7 @@ class ValidationSitesTest extends ExampleFederation {
         < 2) {
       TimeUnit.MILLISECONDS.sleep(20); // polling, as a person does
     }
-    var unusedSummary = train();
+    run(0, "job submit --config ~coordinator.yaml --job ~job.yaml");
     await(SHOW, "job patients-validation: completed");
     assertThat(json(SHOW).at("/status/history").findValuesAsText("site")).containsOnly("north");
     assertThat(run(0, SHOW)).contains("south, but not west", "west: it was not connected");

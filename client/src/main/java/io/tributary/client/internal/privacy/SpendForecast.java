@@ -44,13 +44,17 @@ record SpendForecast(
     lines.add(
         String.format(
             Locale.ROOT,
-            "Private: each of %,d records, epsilon %.2f (delta %s) for %d rounds; noise %.2f times"
-                + " what one record can add.",
+            "Private: each of %,d records, epsilon %.2f (delta %s) for %s.",
             terms.data().records().count(),
             job.privacy().epsilon(),
             PrivacyAccount.shown(job.privacy().delta()),
-            job.rounds(),
-            plan.sums() == null ? plan.sigma() : plan.sums().sigma()));
+            job.rounds() == 0
+                ? "one evaluation"
+                : String.format(
+                    Locale.ROOT,
+                    "%d rounds; noise %.2f times what one record can add",
+                    job.rounds(),
+                    plan.sums() == null ? plan.sigma() : plan.sums().sigma())));
     lines.add(
         String.format(
             Locale.ROOT,

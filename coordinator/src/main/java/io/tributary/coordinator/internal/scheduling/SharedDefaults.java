@@ -364,7 +364,9 @@ final class SharedDefaults {
                                 .filter(version -> version.objection(job).isEmpty())
                                 .isEmpty()))
             .toList();
-    boolean othersToCome = job.namedSites().isEmpty() && sites.size() < rules.cohort();
+    // An open cohort was estimated from all sites, also those that only validate.
+    int expected = rules.cohort() - (takesAll ? ValidationJob.sites(job).size() : 0);
+    boolean othersToCome = job.namedSites().isEmpty() && sites.size() < expected;
     if (doubtful.isEmpty() && !othersToCome) {
       return false;
     }
@@ -372,7 +374,7 @@ final class SharedDefaults {
     boolean expectsNew = othersToCome || !doubtful.stream().allMatch(membership::wasSeen);
     int quorum =
         takesAll
-            ? Math.max(submission.minSites(), Math.min(OpenCohort.MIN_PRESENT, rules.cohort()))
+            ? Math.max(submission.minSites(), Math.min(OpenCohort.MIN_PRESENT, expected))
             : rules.quorum();
     boolean tooFew = takesAll || connected < (expectsNew ? rules.cohort() : quorum);
     // Only a federation that is still starting up holds an open cohort for long.
