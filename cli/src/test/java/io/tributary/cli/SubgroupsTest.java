@@ -88,10 +88,10 @@ class SubgroupsTest {
       assertThat(summary).contains("Conclusions\n  By AUC, ");
     }
     assertThat(Files.readString(here.directory().resolve("run/report.html")))
-        .contains("average precision", "Brier score", "The slope is ", "Thresholds for ill");
+        .contains("average precision", "Brier score", "The slope is ", "probability of ill from");
     assertEastScoresAsItsOwnFile(".csv", "x,y,ward\n", rows.subList(0, 500), "");
     assertThat(here.run(0, "evaluate --model ~run --data ~all.csv --subgroups ward"))
-        .contains("What they say\n  By its AUC", "Thresholds for ill", "By ward");
+        .contains("What they say\n  By its AUC", "probability of ill from", "By ward");
   }
 
   @ParameterizedTest

@@ -29,16 +29,7 @@ public final class FittedScores {
 
   private FittedScores() {}
 
-  public static TestScores of(
-      FittedModel model,
-      AnalysisRules.Variable outcome,
-      Table table,
-      Consumer<String> warnings,
-      ScoringProgress progress) {
-    return of(model, outcome, table, null, warnings, progress);
-  }
-
-  /** The same, also by the subgroups of a column unless that is null. */
+  /** Scores a table, also by the subgroups of a column unless that is null. */
   public static TestScores of(
       FittedModel model,
       AnalysisRules.Variable outcome,

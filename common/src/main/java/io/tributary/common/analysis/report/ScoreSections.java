@@ -28,6 +28,8 @@ public final class ScoreSections {
     List<Sheet.Section> sections = new ArrayList<>();
     if (calibration != null) {
       sections.addAll(groups(calibration));
+    }
+    if (calibration != null && thresholds != null) { // earlier releases stored only the groups
       sections.add(line(calibration));
     }
     if (thresholds != null && !thresholds.isEmpty()) {
@@ -40,7 +42,7 @@ public final class ScoreSections {
     List<String> lines = new ArrayList<>();
     lines.add(
         calibration.slope() == null
-            ? "The slope is withheld: it needs 10 cases and 10 others, whose probabilities vary and overlap."
+            ? "The slope is withheld: the cases are too few, or their probabilities do not tell it."
             : "The slope is %s. At 1 it is ideal, and below 1 the probabilities are too extreme."
                 .formatted(Scores.shown(calibration.slope(), calibration.slopeInterval())));
     if (calibration.intercept() != null) {
@@ -56,8 +58,14 @@ public final class ScoreSections {
 
   private static Sheet.Table thresholds(List<Threshold> thresholds, @Nullable String of) {
     return new Sheet.Table(
-        "Thresholds for " + Objects.requireNonNullElse(of, "all classes pooled"),
-        List.of("probability from", "share flagged", "sensitivity", "specificity", "PPV", "NPV"),
+        "Thresholds",
+        List.of(
+            "probability of %s from".formatted(Objects.requireNonNullElse(of, "any class")),
+            "share flagged",
+            "sensitivity",
+            "specificity",
+            "PPV",
+            "NPV"),
         thresholds.stream()
             .map(
                 row ->
@@ -68,7 +76,8 @@ public final class ScoreSections {
                         Figures.figure(row.specificity()),
                         Figures.figure(row.ppv()),
                         Figures.figure(row.npv())))
-            .toList());
+            .toList(),
+        List.of("threshold", "flagged", "sensitivity", "specificity", "ppv", "npv"));
   }
 
   /** Four digits of its distance from 0 or from 1. */

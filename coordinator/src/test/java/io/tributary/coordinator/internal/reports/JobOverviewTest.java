@@ -5,11 +5,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Scores;
 import io.tributary.common.page.LargeChart;
 import io.tributary.common.page.Sheet;
+import io.tributary.common.scores.ClassCounts;
 import io.tributary.common.store.Json;
 import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
@@ -104,6 +108,28 @@ class JobOverviewTest {
   void theScoreIsThatOfTheKeptModel() {
     add("a", 0.25, 0.75);
     assertThat(overview.since(0, all).rows().get(0).score().loss()).isEqualTo(0.25);
+  }
+
+  @Test
+  void withARareClassTheScoreIsTheAucAndNotTheAccuracy() {
+    AnswerSums.Counter counter = new AnswerSums.Counter(2);
+    for (int row = 0; row < 200; row++) {
+      double risk = row < 15 ? 0.25 : 0.125;
+      counter.add(row < 20 ? 1 : 0, new double[] {1 - risk, risk});
+    }
+    Scores scores =
+        Json.MAPPER.convertValue(
+            new ClassCounts(counter.sums().counts(), counter.sums().ranks())
+                .scores(List.of("well", "ill"), 200),
+            Scores.class);
+    RoundRecord record =
+        Kinds.with(
+            LiveSheetTest.round(1, 1),
+            "held-out",
+            new RoundRecord.HeldOut(1.0, 200, 200, "", List.of(), scores, null));
+
+    assertThat(JobScore.ofNewest(LiveSheetTest.JOB, List.of(record)))
+        .contains(new JobScore("AUC", 0.875, 1.0, false, null));
   }
 
   @Test
