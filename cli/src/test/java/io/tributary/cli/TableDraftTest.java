@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
+import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -70,6 +71,69 @@ class TableDraftTest {
             i -> i < 4 ? "45y" : 30 + i % 40)) {
       assertThat(draft("k", number)).contains("k, knots:", "k has cells that are no numbers");
     }
+  }
+
+  /** The feature's line, or why it is left out, for 3,000 drawn cells. */
+  private String drafted(String name, Function<Random, Object> cell) throws IOException {
+    Random random = new Random(1);
+    here.write(
+        "t.csv",
+        IntStream.range(0, 3_000)
+            .mapToObj(i -> cell.apply(random) + "," + i % 53 + "," + i % 2)
+            .collect(Collectors.joining("\n", name + ",age,y\n", "\n")));
+    return here.run(0, "job new --from ~t.csv --label y")
+        .lines()
+        .filter(line -> line.contains("name: " + name + ",") || line.contains("left out: " + name))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private static Function<Random, Object> oneOf(Object... cells) {
+    return random -> cells[random.nextInt(cells.length)];
+  }
+
+  @Test
+  @Tag("slow")
+  void codesThatRecurAreACategoryAndKeepTheirFrequentValues() throws IOException {
+    assertThat(drafted("ward_type_id", random -> 1 + random.nextInt(3)))
+        .contains("values: [1, 2, 3, other], gap: other, unseen: other}");
+    assertThat(drafted("zipcode", random -> 43_201 + random.nextInt(30))).contains("43201, 43202");
+    assertThat(drafted("k", oneOf(112, 250, 276, 401, 414, 428, 599, 786)))
+        .contains("values: [112");
+    Function<Random, Object> frequent = oneOf("428", "250.01", "V58");
+    assertThat(drafted("k", r -> r.nextInt(3) == 0 ? 500 + r.nextInt(400) : frequent.apply(r)))
+        .contains("values: [250.01, 428, V58, other]");
+    assertThat(drafted("k", oneOf("a", "Other", ""))).contains("gap: unknown, unseen: Other");
+    assertThat(drafted("k", oneOf(0, 1))).contains("values: [0, 1, other]");
+  }
+
+  @Test
+  @Tag("slow")
+  void countsAndAmountsStayNumbersHoweverOftenTheyRecur() throws IOException {
+    for (Function<Random, Object> amount :
+        List.<Function<Random, Object>>of(
+            random -> (int) -Math.log(random.nextDouble()),
+            random -> 1900 + random.nextInt(115),
+            random -> Math.round(2.2046 * (50 + random.nextInt(40))),
+            oneOf(5, 10, 20, 25, 40, 80, 100),
+            oneOf(3, 7, 14, 21, 28, 42, 56, 84),
+            oneOf(0, 0, 0, 2_174, 3_103, 5_178, 7_298, 7_688, 15_024))) {
+      assertThat(drafted("k", amount)).doesNotContain("values:", "left out");
+    }
+    assertThat(drafted("days_in_hospital", random -> 1 + random.nextInt(8)))
+        .doesNotContain("values:", "left out");
+  }
+
+  @Test
+  @Tag("slow")
+  void aColumnOfPatientsIsNoFeatureHoweverOftenTheyRecur() throws IOException {
+    int[] people = new Random(2).ints(1_500, 1_000_000, 90_000_000).toArray();
+    assertThat(drafted("patient_nbr", random -> random.nextInt(40))).contains("identifier");
+    assertThat(drafted("subject", random -> "S" + random.nextInt(40))).contains("identifier");
+    assertThat(drafted("k", random -> people[random.nextInt(1_500)])).contains("identifier");
+    assertThat(drafted("order_id", random -> random.nextInt(2_000))).contains("identifier");
+    assertThat(drafted("k", random -> "2014050" + (1 + random.nextInt(9)) + "T000000"))
+        .contains("dates");
   }
 
   @Test

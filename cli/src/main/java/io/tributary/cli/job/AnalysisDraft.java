@@ -4,6 +4,7 @@ import io.tributary.cli.Usage;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.cells.Numeral;
+import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.cells.Words;
 import io.tributary.common.analysis.EventCoding;
 import io.tributary.common.config.OneLine;
@@ -66,6 +67,8 @@ final class AnalysisDraft {
     Optional<ColumnProfile> siteColumn =
         unused.stream()
             .filter(ColumnRoles.SITE::suits)
+            .filter(
+                column -> Vocabulary.ofNames(table.names()).indexOf(column.column().name()) >= 0)
             .filter(column -> column.column().complete() && column.values().size() > 1)
             .findFirst();
     RepeatedIds.inAnalysis(table).forEach(warning -> lines.add(JobDraft.WARNING + warning));

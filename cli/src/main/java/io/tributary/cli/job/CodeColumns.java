@@ -71,10 +71,13 @@ final class CodeColumns {
     if (peaks.size() < MIN_PEAKS) {
       return false;
     }
+    // Three quarters of a few codes are often even by chance.
     boolean round =
-        IntStream.rangeClosed(2, MAX_ROUNDING)
-            .anyMatch(
-                step -> 4 * peaks.stream().filter(p -> p % step == 0).count() >= 3L * peaks.size());
+        peaks.stream().allMatch(peak -> peak % 2 == 0)
+            || IntStream.rangeClosed(3, MAX_ROUNDING)
+                .anyMatch(
+                    step ->
+                        4 * peaks.stream().filter(p -> p % step == 0).count() >= 3L * peaks.size());
     long[] distances =
         IntStream.range(1, peaks.size())
             .mapToLong(i -> peaks.get(i) - peaks.get(i - 1))

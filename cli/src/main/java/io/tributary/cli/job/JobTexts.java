@@ -355,17 +355,18 @@ final class JobTexts {
               check.refusal() == null ? "yes" : "no",
               check.usableRows() == null ? "-" : SiteCheck.shown(check.usableRows()),
               listed(check.missingColumns()),
-              listed(
-                  check.unknownValues().entrySet().stream()
-                      .map(
-                          column ->
-                              column.getKey() + " (" + SiteCheck.shown(column.getValue()) + ")")
-                      .toList()));
+              counted(check.unknownValues()));
           if (check.refusal() != null) {
             out.println("    " + check.refusal());
           } else if (check.usableRows() == null) {
             out.println(
                 "    it gives no count of rows, as is usual under secure aggregation (a site of the release b11c14c does not check its data at all)");
+          }
+          if (!check.unseenValues().isEmpty()) {
+            out.println("    unseen values that count as other: " + counted(check.unseenValues()));
+          }
+          if (!check.filledValues().isEmpty()) {
+            out.println("    missing values that are filled: " + counted(check.filledValues()));
           }
           if (!check.otherUnits().isEmpty()) {
             out.println(
@@ -373,6 +374,13 @@ final class JobTexts {
                     + listed(check.otherUnits()));
           }
         });
+  }
+
+  private static String counted(Map<String, Long> columns) {
+    return listed(
+        columns.entrySet().stream()
+            .map(column -> column.getKey() + " (" + SiteCheck.shown(column.getValue()) + ")")
+            .toList());
   }
 
   private static String listed(List<String> names) {

@@ -9,7 +9,10 @@ import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.model.ModelDirectory;
 import java.math.BigDecimal;
 import java.math.MathContext;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -19,10 +22,16 @@ final class AnalysisAnswers {
 
   private final FittedModel model;
   private final List<double[]> columns;
+  private final Map<Integer, List<String>> notesOnCells = new HashMap<>(); // by row
 
   AnalysisAnswers(FittedModel model, Table table, Consumer<DataProblem> warnings) {
     this.model = model;
-    columns = TableColumns.toPredict(table, model.inputs(), warnings);
+    columns =
+        TableColumns.toPredict(
+            table,
+            model.inputs(),
+            warnings,
+            (note, row) -> notesOnCells.computeIfAbsent(row, any -> new ArrayList<>()).add(note));
   }
 
   /** Empty if the directory holds no analysis; refuses one that cannot predict. */
@@ -41,7 +50,15 @@ final class AnalysisAnswers {
 
   Answer of(int row) {
     double[] values = columns.stream().mapToDouble(column -> column[row]).toArray();
-    return new Answer(model.predict(values), "", String.join("; ", model.notes(values)));
+    List<String> notes = new ArrayList<>(notesOnCells.getOrDefault(row, List.of()));
+    for (String note : model.notes(values)) {
+      // A cell that is taken as missing has its note already.
+      String ofCell = note.replaceFirst(" is missing$", " is \"");
+      if (notes.stream().noneMatch(earlier -> earlier.startsWith(ofCell))) {
+        notes.add(note);
+      }
+    }
+    return new Answer(model.predict(values), "", String.join("; ", notes));
   }
 
   /** With digits enough to compare it with the answer of another program. */

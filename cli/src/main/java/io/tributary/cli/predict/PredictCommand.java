@@ -273,8 +273,8 @@ final class PredictCommand extends Verb {
             + " has columns with scale: site, and only a site knows its scaling: take the model"
             + " under finished/ in that site's home");
     int[] all = IntStream.range(0, table.rows()).toArray();
-    TableReading reading = new TableReading(table, IntStream.of(all), features, null).understood();
-    reading.problems().forEach(this::warn);
+    TableReading reading =
+        new TableReading(table, IntStream.of(all), features, null).answerable(this::warn);
     ScaledRows scaled = reading.scaled(all, features);
     TableEngine engine = new TableEngine(config, weights);
     float[] row = new float[features.size()];

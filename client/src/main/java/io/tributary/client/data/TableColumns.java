@@ -8,6 +8,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.ObjIntConsumer;
 import java.util.stream.IntStream;
 
 /**
@@ -44,12 +45,23 @@ public final class TableColumns {
   }
 
   /**
-   * The {@link #values} of rows to predict for.
+   * The {@link #values} of rows to predict for. A cell that the model cannot read counts as
+   * missing, with a warning.
    *
-   * @throws io.tributary.common.config.UserErrorException unless every row is understood
+   * @throws io.tributary.common.config.UserErrorException if a whole column is missing, unreadable
+   *     or misread
    */
   public static List<double[]> toPredict(
       Table table, List<AnalysisRules.Variable> inputs, Consumer<DataProblem> warnings) {
+    return toPredict(table, inputs, warnings, (note, row) -> {});
+  }
+
+  /** The same with a note on each cell that is no number, or none of its category's values. */
+  public static List<double[]> toPredict(
+      Table table,
+      List<AnalysisRules.Variable> inputs,
+      Consumer<DataProblem> warnings,
+      ObjIntConsumer<String> notes) {
     Table exact = table.exact();
     int[] all = IntStream.range(0, exact.rows()).toArray();
     TableReading read =
@@ -58,9 +70,15 @@ public final class TableColumns {
                 IntStream.of(all),
                 inputs.stream().map(AnalysisRules.Variable::feature).toList(),
                 null)
-            .understood();
-    read.problems(false).forEach(warnings);
-    return read.exactColumns(all);
+            .answerable(false, TableReading.AS_MISSING, warnings);
+    for (int row : all) {
+      read.notesOnUnknown(row, TableReading.AS_MISSING).forEach(note -> notes.accept(note, row));
+    }
+    List<double[]> columns = read.exactColumns(all);
+    for (double[] column : columns) {
+      Arrays.setAll(column, row -> Double.isFinite(column[row]) ? column[row] : Double.NaN);
+    }
+    return columns;
   }
 
   /** The same for the outcome of rows to score. */

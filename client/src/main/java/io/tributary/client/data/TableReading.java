@@ -6,6 +6,7 @@ import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.client.data.internal.tables.ColumnConversion;
 import io.tributary.client.data.internal.tables.ColumnEntries;
 import io.tributary.client.data.internal.tables.ColumnFindings;
+import io.tributary.client.data.internal.tables.ReplacedCells;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.ImageSize;
@@ -18,8 +19,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.StringJoiner;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -30,6 +31,10 @@ import java.util.stream.Stream;
  */
 public final class TableReading {
   private static final int MAX_COMPARED_NAMES = 1_000_000;
+  private static final int MAX_NOTED_OUTLIERS = 3;
+
+  /** What an analysis makes of a cell that it cannot read, in a row to predict for. */
+  static final String AS_MISSING = "taken as missing";
 
   private final Table table;
   private final ColumnConversion[] fields;
@@ -41,6 +46,7 @@ public final class TableReading {
 
   private final int[] usable;
   private final ImageSize image; // null unless pictures are read
+  private int counted;
   private int misfits;
   private int firstMisfit;
 
@@ -143,6 +149,7 @@ public final class TableReading {
   }
 
   private boolean count(int row, int onlyPresent) {
+    counted++;
     int[] cells = table.cells(row);
     boolean all = image == null || table.misfit(row, image).isEmpty();
     if (!all && misfits++ == 0) {
@@ -249,22 +256,35 @@ public final class TableReading {
   /** What is unusual in one row, for whoever reads a prediction; empty if nothing is. */
   public String note(int row) {
     int[] cells = table.cells(row);
-    StringJoiner note = new StringJoiner("; ");
+    List<String> notes = new ArrayList<>(notesOnUnknown(row, "no answer"));
+    List<String> outside = new ArrayList<>();
     for (ColumnConversion field : fields) {
       float value = field.value(cells);
       String name = field.here().name();
       if (Float.isNaN(value)) {
-        note.add(
+        notes.add(
             name
                 + " is missing: "
                 + (field.feature().gap() == null
                     ? "no answer without it"
                     : "taken as " + field.feature().gap()));
-      } else if (field.isOutside(value)) {
-        note.add(name + " is outside of the model's range");
+      } else if (Float.isFinite(value) && field.isOutside(value)) {
+        outside.add(name + " is outside of the model's range");
       }
     }
-    return note.toString();
+    outside.stream().limit(MAX_NOTED_OUTLIERS).forEach(notes::add);
+    if (outside.size() > MAX_NOTED_OUTLIERS) {
+      notes.add("other columns outside of it: " + (outside.size() - MAX_NOTED_OUTLIERS));
+    }
+    return String.join("; ", notes);
+  }
+
+  /** A note on each cell of a row that is no number, or none of its category's values. */
+  List<String> notesOnUnknown(int row, String instead) {
+    int[] cells = table.cells(row);
+    return Arrays.stream(findings)
+        .flatMap(found -> found.noteOnUnknown(row, cells, instead).stream())
+        .toList();
   }
 
   /** All findings, for the site's own eyes. */
@@ -274,8 +294,14 @@ public final class TableReading {
 
   /** The same, perhaps without the rows that are left out: an analysis reports those itself. */
   List<DataProblem> problems(boolean withDropped) {
+    return problems(withDropped, null);
+  }
+
+  private List<DataProblem> problems(boolean withDropped, String instead) {
     List<DataProblem> problems = new ArrayList<>();
-    Arrays.stream(findings).forEach(found -> found.addProblems(problems, withDropped, unread));
+    Arrays.stream(findings)
+        .forEach(found -> found.addProblems(problems, withDropped, instead, unread));
+    problems.addAll(ReplacedCells.warnings(table.source().path(), List.of(findings), counted));
     problems.addAll(table.decisions().warnings());
     if (labelled && !table.isByRecord()) {
       problems.addAll(table.entries().strays(jobNames));
@@ -309,15 +335,40 @@ public final class TableReading {
    * @throws io.tributary.common.config.UserErrorException with a line for each column that is not
    */
   public TableReading understood() {
+    refuseFor(problems());
+    return this;
+  }
+
+  /**
+   * Checks rows to predict for or to score. A feature's cell that the model cannot read only keeps
+   * its own row from being {@linkplain #usable usable}.
+   *
+   * @throws io.tributary.common.config.UserErrorException if a whole column is missing, unreadable
+   *     or misread, or a label is unknown
+   */
+  public TableReading answerable(Consumer<DataProblem> warnings) {
+    return answerable(true, "left out with its row", warnings);
+  }
+
+  TableReading answerable(boolean withDropped, String instead, Consumer<DataProblem> warnings) {
+    List<DataProblem> problems =
+        problems(
+            withDropped,
+            Arrays.stream(findings).anyMatch(ColumnFindings::isUnreadable) ? null : instead);
+    refuseFor(problems);
+    problems.forEach(warnings);
+    return this;
+  }
+
+  private static void refuseFor(List<DataProblem> problems) {
     String all =
-        problems().stream()
+        problems.stream()
             .filter(problem -> problem.severity() != Severity.WARNING)
             .map(problem -> OneLine.of(problem.toString(), Integer.MAX_VALUE))
             .collect(Collectors.joining("\n"));
     if (!all.isEmpty()) {
       throw DataErrors.failed(all, null);
     }
-    return this;
   }
 
   /** Entries of {@code data.columns} for the columns that need one. */
@@ -338,6 +389,8 @@ public final class TableReading {
     List<String> missing = new ArrayList<>();
     List<String> units = new ArrayList<>();
     Map<String, Long> unknown = new TreeMap<>();
+    Map<String, Long> unseen = new TreeMap<>();
+    Map<String, Long> filled = new TreeMap<>();
     for (ColumnFindings found : findings) {
       String name = found.feature().name();
       if (found.isMissing()) {
@@ -345,6 +398,13 @@ public final class TableReading {
       }
       if (found.unreadableCells() > 0) {
         unknown.put(name, found.unreadableCells());
+      }
+      // These refuse nothing, so a few of them need not be told of at all.
+      if (found.unseenCells() >= SiteCheck.LEAST_COUNT) {
+        unseen.put(name, found.unseenCells());
+      }
+      if (found.filledCells() >= SiteCheck.LEAST_COUNT) {
+        filled.put(name, found.filledCells());
       }
       if (found.reportsOtherUnit()) {
         units.add(name);
@@ -368,6 +428,8 @@ public final class TableReading {
             ? null
             : (image == null ? "this site's table " : "this site ")
                 + refusal
-                + ": `tributary client data` at the site says what to do");
+                + ": `tributary client data` at the site says what to do",
+        unseen,
+        filled);
   }
 }

@@ -175,6 +175,8 @@ public final class ClientMessages {
             .setId(id)
             .addAllMissingColumns(check.missingColumns())
             .putAllUnknownValues(check.unknownValues())
+            .putAllUnseenValues(check.unseenValues())
+            .putAllFilledValues(check.filledValues())
             .addAllOtherUnits(check.otherUnits());
     Optional.ofNullable(check.usableRows()).ifPresent(answer::setUsableRows);
     Optional.ofNullable(check.refusal())

@@ -15,6 +15,9 @@ import java.util.TreeMap;
  * @param unknownValues columns with cells that the job cannot read, and how many
  * @param otherUnits columns of which most numbers are outside of the job's range
  * @param refusal why the site would not take part; absent if it would
+ * @param unseenValues columns with cells that count as the job's value for unseen ones, and how
+ *     many
+ * @param filledValues columns with missing values that the job fills, and how many
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record SiteCheck(
@@ -22,7 +25,10 @@ public record SiteCheck(
     List<String> missingColumns,
     Map<String, Long> unknownValues,
     List<String> otherUnits,
-    String refusal) {
+    String refusal,
+    @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<String, Long> unseenValues,
+    @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<String, Long> filledValues) {
+
   /** A smaller count could point at persons. */
   public static final int LEAST_COUNT = 10;
 
@@ -31,14 +37,30 @@ public record SiteCheck(
     usableRows = usableRows == null ? null : hidden(usableRows);
     missingColumns = List.copyOf(missingColumns);
     otherUnits = List.copyOf(otherUnits);
-    Map<String, Long> told = new TreeMap<>(unknownValues);
-    told.replaceAll((column, count) -> hidden(count));
-    unknownValues = Collections.unmodifiableMap(told);
+    unknownValues = hidden(unknownValues);
+    unseenValues = hidden(unseenValues == null ? Map.of() : unseenValues);
+    filledValues = hidden(filledValues == null ? Map.of() : filledValues);
+  }
+
+  /** An answer that says nothing of unseen and filled values. */
+  public SiteCheck(
+      Long usableRows,
+      List<String> missingColumns,
+      Map<String, Long> unknownValues,
+      List<String> otherUnits,
+      String refusal) {
+    this(usableRows, missingColumns, unknownValues, otherUnits, refusal, Map.of(), Map.of());
   }
 
   /** An answer that says nothing of columns. */
   public SiteCheck(Long usableRows, String refusal) {
     this(usableRows, List.of(), Map.of(), List.of(), refusal);
+  }
+
+  private static Map<String, Long> hidden(Map<String, Long> counts) {
+    Map<String, Long> told = new TreeMap<>(counts);
+    told.replaceAll((column, count) -> hidden(count));
+    return Collections.unmodifiableMap(told);
   }
 
   private static Long hidden(long count) {

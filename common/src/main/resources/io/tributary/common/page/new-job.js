@@ -5,7 +5,7 @@ import {readCatalogue} from './catalogue.js';
 import {button, el, marked, table} from './dom.js';
 import {JobEditor} from './job-editor.js';
 
-/** @typedef {{usableRows?: number, missingColumns: string[], unknownValues: object, otherUnits: string[], refusal?: string}} SiteCheck */
+/** @typedef {{usableRows?: number, missingColumns: string[], unknownValues: object, unseenValues?: object, filledValues?: object, otherUnits: string[], refusal?: string}} SiteCheck */
 
 const CATALOGUE_MILLIS = 5000;
 
@@ -96,9 +96,15 @@ function build(place, templates) {
 }
 
 /** @param {[string, SiteCheck]} answer */
-function row([site, {usableRows, missingColumns, unknownValues, otherUnits, refusal}]) {
+function row([site, {usableRows, missingColumns, unknownValues, unseenValues = {}, filledValues = {}, otherUnits, refusal}]) {
   const able = 'can take part' + (usableRows === undefined ? '' : `, with ${usableRows || 'fewer than 10'} examples`);
-  const notes = Object.entries({'Missing columns': missingColumns, 'List all levels of': Object.keys(unknownValues), 'Another unit in': otherUnits})
+  const notes = Object.entries({
+    'Missing columns': missingColumns,
+    'List all levels of': Object.keys(unknownValues),
+    'Unseen values count as other in': Object.keys(unseenValues),
+    'Missing values are filled in': Object.keys(filledValues),
+    'Another unit in': otherUnits,
+  })
     .filter(([, columns]) => columns.length > 0)
     .map(([what, columns]) => el('p', {class: 'hint'}, `${what}: ${columns.join(', ')}`));
   return [site, el('div', {class: refusal ? 'bad' : 'good'}, ...marked(refusal ?? able), ...notes)];

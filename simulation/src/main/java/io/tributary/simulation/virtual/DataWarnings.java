@@ -26,6 +26,9 @@ public final class DataWarnings {
 
   private static final Pattern CLASSES = Pattern.compile("(classes (?:of the job )?that [^:]*):.*");
 
+  /** The counts of unseen or filled cells, which those of the whole table include. */
+  private static final Pattern COLUMNS = Pattern.compile("(, in so many of \\d+ rows):.*");
+
   private DataWarnings() {}
 
   /** Tells the problems, but only the first of many that are alike. */
@@ -66,8 +69,11 @@ public final class DataWarnings {
     return problems;
   }
 
-  /** Its words without the numbers and the classes. */
+  /** Its words without the numbers, the classes and the counted columns. */
   private static String kind(DataProblem problem) {
-    return CLASSES.matcher(problem.message()).replaceAll("$1").replaceAll("\\b\\d+\\b", "");
+    return CLASSES
+        .matcher(COLUMNS.matcher(problem.message()).replaceAll("$1"))
+        .replaceAll("$1")
+        .replaceAll("\\b\\d+\\b", "");
   }
 }

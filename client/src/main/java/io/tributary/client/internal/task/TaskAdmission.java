@@ -570,6 +570,15 @@ public final class TaskAdmission implements JobExaminer {
               ? found
               : new SiteCheck(
                   null, found.missingColumns(), Map.of(), found.otherUnits(), found.refusal());
+      if (job.masksUpdates()) { // the counts of single sites are then no one's business
+        told =
+            new SiteCheck(
+                told.usableRows(),
+                told.missingColumns(),
+                told.unknownValues(),
+                told.otherUnits(),
+                told.refusal());
+      }
       Kind unfit = found.missingColumns().isEmpty() ? Kind.UNFIT_RECORDS : Kind.UNFIT;
       return new Checked(told, found.refusal() == null ? Kind.FITS : unfit, null);
     } catch (TaskRefusedException e) {

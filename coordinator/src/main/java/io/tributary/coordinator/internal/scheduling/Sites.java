@@ -318,6 +318,13 @@ public final class Sites {
     return check;
   }
 
+  /** A site's own words are shown only as its reason. */
+  private static Map<String, Long> ofColumns(Check check, Map<String, Long> counts) {
+    Map<String, Long> known = new HashMap<>(counts);
+    known.keySet().retainAll(check.columns());
+    return known;
+  }
+
   private void checked(SiteName site, CheckAnswer answer) {
     Check check = checks.get(answer.getId());
     if (check == null || !check.awaited().remove(site)) {
@@ -325,8 +332,7 @@ public final class Sites {
     }
     check.poll().willingness().put(site.value(), Willingness.of(answer));
     check.poll().sizes().put(site.value(), answer.getRoughExamples());
-    Map<String, Long> unknown = new HashMap<>(answer.getUnknownValuesMap());
-    unknown.keySet().retainAll(check.columns()); // a site's words are shown only as its reason
+
     check
         .answers()
         .put(
@@ -337,12 +343,14 @@ public final class Sites {
                     .filter(check.columns()::contains)
                     .distinct()
                     .toList(),
-                unknown,
+                ofColumns(check, answer.getUnknownValuesMap()),
                 answer.getOtherUnitsList().stream()
                     .filter(check.columns()::contains)
                     .distinct()
                     .toList(),
-                answer.getReason().isEmpty() ? null : OneLine.of(answer.getReason())));
+                answer.getReason().isEmpty() ? null : OneLine.of(answer.getReason()),
+                ofColumns(check, answer.getUnseenValuesMap()),
+                ofColumns(check, answer.getFilledValuesMap())));
     if (check.awaited().isEmpty()) {
       check.done().complete(check.answers());
     }

@@ -26,6 +26,7 @@ public final class ColumnConversion {
   private final double factor;
   private final double offset;
   private final float gap;
+  private final float unseen; // what a cell becomes that is none of the values
   private final float[] gapNumbers;
   private final float[] byWord;
   private final Map<Float, Float> byCode = new HashMap<>(); // for codes whose spelling was not kept
@@ -54,6 +55,8 @@ public final class ColumnConversion {
             : feature.categorical()
                 ? (float) feature.values().indexOf(feature.gap())
                 : feature.knots() != null ? Pieces.MISSING : Float.parseFloat(feature.gap());
+    unseen =
+        feature.unseen() == null ? UNKNOWN : (float) feature.values().indexOf(feature.unseen());
     gapNumbers = new float[here.gaps().size()];
     plain = !feature.categorical() && factor == 1 && offset == 0 && gapNumbers.length == 0;
     if (cells == null) {
@@ -141,6 +144,12 @@ public final class ColumnConversion {
   }
 
   public float value(int cell) {
+    float value = listedValue(cell);
+    return value == UNKNOWN ? unseen : value;
+  }
+
+  /** The same, but {@link #UNKNOWN} even where the job has a value for unseen ones. */
+  float listedValue(int cell) {
     int word = ColumnCells.wordOf(cell);
     if (word >= 0) {
       return byWord[word];
@@ -163,12 +172,38 @@ public final class ColumnConversion {
         : Double.parseDouble(Float.toString(value));
   }
 
-  /** Whether the job does not expect a number: beyond its range, or four deviations. */
+  /**
+   * Whether the job does not expect a number: beyond its range, or four deviations. Knots are
+   * quantiles, with many a usual number beyond them, so there it is further out than they span.
+   */
   public boolean isOutside(float value) {
+    if (feature.knots() != null) {
+      double span = lastKnot() - firstKnot();
+      return value < firstKnot() - span || value > lastKnot() + span;
+    }
     if (feature.range() != null) {
       return value < feature.range().get(0).floatValue()
           || value > feature.range().get(1).floatValue();
     }
     return feature.mean() != null && Math.abs(value - feature.mean()) > 4 * feature.deviation();
+  }
+
+  /**
+   * Whether a number would point to another unit if most were like it. A unit changes a number by a
+   * factor, so a year or a latitude just beyond the knots does not.
+   */
+  boolean suggestsOtherUnit(float value) {
+    return feature.knots() == null
+        ? isOutside(value)
+        : value < firstKnot() - Math.abs(firstKnot()) / 10
+            || value > lastKnot() + Math.abs(lastKnot()) / 10;
+  }
+
+  private double firstKnot() {
+    return feature.knots().get(0);
+  }
+
+  private double lastKnot() {
+    return feature.knots().get(feature.knots().size() - 1);
   }
 }

@@ -15,12 +15,14 @@ import io.tributary.common.config.Word;
 import io.tributary.common.model.Feature;
 import io.tributary.common.wire.SiteCheck;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.TreeMap;
+import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +34,7 @@ import org.jspecify.annotations.Nullable;
 public final class ColumnFindings {
 
   private static final int MAX_NAMED_VALUES = 20;
+  private static final int MAX_COUNTED_VALUES = 1_000;
 
   private final Table table;
   private final ColumnConversion conversion;
@@ -43,7 +46,13 @@ public final class ColumnFindings {
   private final @Nullable DataProblem mistyping;
 
   private final Map<Integer, Integer> unknownCells = new LinkedHashMap<>(); // with their first rows
-  private long unknown;
+  private final Map<Integer, Long> unknownCounts = new HashMap<>(); // by cell
+  private final boolean[] occurs; // each value of a category
+  private @Nullable IntFunction<String> texts;
+  private @Nullable Boolean otherCoding;
+  private long unknown; // also where they count as the value for unseen ones
+  private long filled;
+  private double sum;
   private long dropped;
   private long numbers;
   private float least = Float.POSITIVE_INFINITY;
@@ -71,6 +80,12 @@ public final class ColumnFindings {
     this.isLabel = isLabel;
     this.ambiguous = ambiguous;
     this.mistyping = mistyping;
+    this.occurs = new boolean[feature.categorical() ? feature.values().size() : 0];
+  }
+
+  /** What the site calls the column. */
+  String name() {
+    return here.name();
   }
 
   public Feature feature() {
@@ -83,12 +98,73 @@ public final class ColumnFindings {
 
   /** The number of cells that the job cannot read, or would read wrongly. */
   public long unreadableCells() {
-    return isMisread() ? numbers : unknown;
+    return isMisread() ? numbers : unknown - unseenCells();
+  }
+
+  /** The number of cells that count as the job's value for unseen ones. */
+  public long unseenCells() {
+    return feature.unseen() == null || hasOtherCoding() ? 0 : unknown;
+  }
+
+  /**
+   * The number of missing values that are filled, in a feature that provides for whatever a site
+   * may have. Elsewhere the job's author has stated a gap because she knew of them.
+   */
+  public long filledCells() {
+    return feature.knots() != null || feature.unseen() != null ? filled : 0;
+  }
+
+  /** Whether the job can read none of its cells. */
+  public boolean isUnreadable() {
+    return unreadableCells() > 0 && numbers == 0;
+  }
+
+  private boolean isMostlyUnknown() {
+    return unknown > numbers && 10 * unknown >= numbers + unknown + filled + dropped;
+  }
+
+  /**
+   * Only after the last row is counted. A private job never asks, since this depends on records.
+   */
+  private boolean hasOtherCoding() {
+    if (otherCoding == null && feature.categorical() && unknown > 0) {
+      Map<String, Long> words = new HashMap<>();
+      unknownCells.forEach(
+          (cell, row) ->
+              words.merge(
+                  Words.valueKey(text(row)), unknownCounts.getOrDefault(cell, 0L), Long::sum));
+      OtherCoding coding = new OtherCoding(feature, occurs, words);
+      otherCoding =
+          (here.values().isEmpty() && coding.isShifted())
+              || (isMostlyUnknown() && coding.replacesValues());
+    }
+    return Boolean.TRUE.equals(otherCoding);
+  }
+
+  private String text(int row) {
+    if (texts == null) {
+      texts = table.texts(column);
+    }
+    return texts.apply(row);
+  }
+
+  /** What whoever reads a prediction should know of a cell that is none of the job's, if it is. */
+  public Optional<String> noteOnUnknown(int row, int[] cells, String instead) {
+    if (conversion.listedValue(cells[column]) != ColumnConversion.UNKNOWN) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "%s is \"%s\", %s: %s"
+            .formatted(
+                here.name(),
+                text(row),
+                feature.categorical() ? "which the model does not list" : "which is no number",
+                feature.unseen() == null ? instead : "taken as " + feature.unseen()));
   }
 
   /** Whether enough numbers point to another unit that a coordinator may hear of it. */
   public boolean reportsOtherUnit() {
-    return hasOtherUnit() && outside >= SiteCheck.LEAST_COUNT;
+    return hasOtherUnit() && (isTooSmall() ? numbers : outside) >= SiteCheck.LEAST_COUNT;
   }
 
   /** Whether this is a numeric feature that the site does not scale itself. */
@@ -103,7 +179,9 @@ public final class ColumnFindings {
 
   /** Whether there is something for {@link #proposal} to mend. */
   public boolean needsEntry() {
-    return (column < 0 || unknown > 0 || hasOtherUnit()) && !isMistyped() && !isMisread();
+    return (column < 0 || unknown > unseenCells() || hasOtherUnit())
+        && !isMistyped()
+        && !isMisread();
   }
 
   private boolean isMistyped() {
@@ -115,29 +193,48 @@ public final class ColumnFindings {
     if (column < 0) {
       return false;
     }
-    float value = conversion.value(cells);
+    float value = conversion.listedValue(cells[column]);
     if (value == ColumnConversion.UNKNOWN) {
       unknown++;
-      if (unknownCells.size() < MAX_NAMED_VALUES) {
+      if (unknownCells.size() < MAX_COUNTED_VALUES || unknownCells.containsKey(cells[column])) {
         unknownCells.putIfAbsent(cells[column], row);
+        unknownCounts.merge(cells[column], 1L, Long::sum);
       }
-      return false;
+      return feature.unseen() != null;
     }
     if (Float.isNaN(value)) {
       dropped += Float.isNaN(conversion.gap()) ? 1 : 0;
+      filled += Float.isNaN(conversion.gap()) ? 0 : 1;
       return !Float.isNaN(conversion.gap());
     }
+    if (feature.categorical()) {
+      occurs[(int) value] = true;
+    }
     numbers++;
+    sum += value;
     least = Math.min(least, value);
     most = Math.max(most, value);
-    if (conversion.isOutside(value) && outside++ == 0) {
+    if (conversion.suggestsOtherUnit(value) && outside++ == 0) {
       firstOutside = row;
     }
     return true;
   }
 
   private boolean hasOtherUnit() {
-    return 2 * outside > numbers;
+    return 2 * outside > numbers || isTooSmall();
+  }
+
+  /**
+   * Where the knots begin at 0, numbers in a far larger unit are all within them. They stay below a
+   * tenth of the gap, which is a typical number.
+   */
+  private boolean isTooSmall() {
+    return feature.knots() != null
+        && feature.gap() != null
+        && numbers >= SiteCheck.LEAST_COUNT
+        && least >= 0
+        && most > 0
+        && most < Double.parseDouble(feature.gap()) / 10;
   }
 
   private Optional<DataProblem> doubt() {
@@ -157,6 +254,11 @@ public final class ColumnFindings {
     if (numbers == 0 || doubt().isEmpty()) {
       return false;
     }
+    if (feature.knots() != null) {
+      float mean = (float) (sum / numbers);
+      return hasOtherUnit()
+          && !conversion.suggestsOtherUnit(mean > feature.middle() ? mean / 1_000 : mean * 1_000);
+    }
     boolean tiny =
         feature.scale() == null
             && Math.max(Math.abs(least), Math.abs(most)) < feature.spread() / 100;
@@ -167,13 +269,22 @@ public final class ColumnFindings {
   private List<String> unknownWords() {
     Map<String, String> words = new LinkedHashMap<>();
     unknownCells.values().stream()
-        .map(table.texts(column)::apply)
+        .limit(MAX_NAMED_VALUES)
+        .map(this::text)
         .forEach(word -> words.putIfAbsent(Words.valueKey(word), word));
     return List.copyOf(words.values());
   }
 
-  /** Adds the findings. For a missing column, it suggests one of the {@code unread} names. */
-  public void addProblems(List<DataProblem> problems, boolean withDropped, List<String> unread) {
+  /**
+   * Adds the findings. For a missing column, it suggests one of the {@code unread} names.
+   *
+   * @param instead what comes of a feature's cell that the job cannot read; null to refuse it
+   */
+  public void addProblems(
+      List<DataProblem> problems,
+      boolean withDropped,
+      @Nullable String instead,
+      List<String> unread) {
     if (mistyping != null) {
       problems.add(mistyping);
     }
@@ -196,7 +307,16 @@ public final class ColumnFindings {
                       feature.name());
       problems.add(new DataProblem(Severity.REFUSED, table.source().path(), null, why));
     }
-    if (unknown > 0) {
+    if (unseenCells() > 0 && isMostlyUnknown()) {
+      problems.add(
+          at(
+              Severity.WARNING,
+              unknownCells.values().iterator().next(),
+              "%s is none of the job's values in %s of %s rows, so the model gains little from it there: list more values in the job, or map them by data.columns.%s.values in the site's file"
+                  .formatted(here.name(), unknown, unknown + numbers, feature.name())));
+    }
+    if (unknown > unseenCells()) {
+      boolean skipped = instead != null && !isLabel && !hasOtherCoding();
       List<String> words = unknownWords();
       String remedy =
           feature.categorical()
@@ -208,12 +328,35 @@ public final class ColumnFindings {
               : noNumber(words.get(0));
       problems.add(
           at(
-              Severity.REFUSED,
+              skipped ? Severity.WARNING : Severity.REFUSED,
               unknownCells.values().iterator().next(),
-              "%s has \"%s\" (rows: %s), which is %s"
-                  .formatted(here.name(), String.join("\", \"", words), unknown, remedy)));
+              "%s has \"%s\" (rows: %s), which is %s%s"
+                  .formatted(
+                      here.name(),
+                      String.join("\", \"", words),
+                      unknown,
+                      remedy,
+                      skipped
+                          ? ". Until then, such a cell is " + instead
+                          : feature.unseen() == null
+                              ? ""
+                              : ". They seem to be another coding of the job's values; if they are not, map them to "
+                                  + feature.unseen())));
     }
-    if (outside > 0 && !isMisread()) {
+    if (feature.knots() != null && hasOtherUnit() && !isMisread()) {
+      problems.add(
+          new DataProblem(
+              Severity.WARNING,
+              table.source().path(),
+              null,
+              "%s runs from %s to %s, but the job's knots are %s: is it in another unit? Then state data.columns.%s.factor in the site's file"
+                  .formatted(
+                      here.name(),
+                      Word.of(least),
+                      Word.of(most),
+                      feature.knots().stream().map(Word::of).toList(),
+                      feature.name())));
+    } else if (feature.knots() == null && outside > 0 && !isMisread()) {
       problems.add(
           at(
               Severity.WARNING,
@@ -282,7 +425,7 @@ public final class ColumnFindings {
     String name = column < 0 ? like(here.name(), unread).orElse("COLUMN") : here.name();
     Map<String, String> values = new TreeMap<>(here.values());
     List<String> gaps = new ArrayList<>(here.gaps());
-    for (String word : unknown == 0 ? List.<String>of() : unknownWords()) {
+    for (String word : unknown == unseenCells() ? List.<String>of() : unknownWords()) {
       if (feature.categorical()) {
         values.put(word, like(word, feature.values()).orElse("VALUE"));
       } else if (!word.matches(".*[0-9].*")) {

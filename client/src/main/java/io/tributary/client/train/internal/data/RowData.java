@@ -225,8 +225,10 @@ public class RowData extends Dataset {
   /** Makes the test set of a model whose job is not known. */
   public static ScoringSet testSet(
       SiteData data, TableConfig model, String name, Consumer<String> warnings) {
-    TableReading reading = read(data, model).understood();
-    warn(reading, warnings);
+    TableReading reading =
+        read(data, model)
+            .answerable(
+                problem -> warnings.accept(OneLine.of(problem.toString(), Integer.MAX_VALUE)));
     int[] usable = reading.usable();
     Require.that(usable.length > 0, name + " has no row without a missing value");
     TableConfig scaled = TableExamples.scaledHere(model, reading, usable);
