@@ -137,7 +137,7 @@ final class StudyKeys {
     String why = null;
     if (analyses) {
       why =
-          "an analysis, such as trees or a regression: name the other sites in `sites`, and run `tributary predict` with the result on the validating site's table";
+          "an analysis, such as trees or a regression: name the other sites in `sites`, and at the validating site run `tributary evaluate` with the trees, or `tributary predict` with the regression";
     } else if (objective == Objective.STATISTICS || Objects.equals(rounds, 0)) {
       why = "a job that trains nothing: name them in `sites`";
     } else if (model != null && model.external() != null) {
