@@ -361,7 +361,9 @@ class TablesTest extends ExampleFederation {
     assertThat(directory.resolve("a.yaml"))
         .content()
         .contains(
-            "# left out: id", "{name: age, kind: number, range: [20, 90]}", "values: [no, yes, other], gap: other, unseen: other")
+            "# left out: id",
+            "{name: age, knots: [",
+            "values: [no, yes, other], gap: other, unseen: other")
         .doesNotContain("invented");
     JsonNode natural =
         json(
