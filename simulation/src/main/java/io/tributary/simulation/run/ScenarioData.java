@@ -23,6 +23,7 @@ import io.tributary.client.train.ProgramFile;
 import io.tributary.client.train.internal.data.Datasets;
 import io.tributary.client.train.internal.data.ScoringSet;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.DataRules;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TableConfig;
@@ -82,7 +83,7 @@ final class ScenarioData {
     return Require.checked(() -> Partition.parse(partition));
   }
 
-  /** The number of sites of a job with a pretrained model. */
+  /** The number of sites of a job that leaves its cohort open. */
   int siteCount() {
     if (countedSites == null) {
       countedSites =
@@ -159,9 +160,24 @@ final class ScenarioData {
 
   private int textSiteCount() {
     requireNaturalSites();
-    return scenario.siteColumn == null
-        ? textCorpus().parts().size()
-        : textCorpus().read(scenario.siteColumn).size();
+    if (scenario.siteColumn == null) {
+      return textCorpus().parts().size();
+    }
+    try {
+      return textCorpus().read(scenario.siteColumn).size();
+    } catch (UserErrorException noTexts) {
+      // The job is not known yet, and may read a table. One of texts meets this error again.
+      Path data = requireNonNull(scenario.data);
+      if (scenario.text != null || scenario.label != null) {
+        throw noTexts;
+      }
+      try {
+        Table table = Table.read(scenario.reading.table(data, true), DataLimits.standard());
+        return new TableRows(table, scenario.siteColumn, null, null).naturalSites(false).size();
+      } catch (UserErrorException noTable) {
+        throw String.valueOf(noTexts.getMessage()).contains("--text") ? noTable : noTexts;
+      }
+    }
   }
 
   private void requireNaturalSites() {
