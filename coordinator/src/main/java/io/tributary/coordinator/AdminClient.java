@@ -21,6 +21,7 @@ import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.older.KnownFallbacks;
 import io.tributary.common.older.OlderTables;
 import io.tributary.common.page.PageServer;
+import io.tributary.common.program.AnalysisProgram;
 import io.tributary.common.store.Json;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.tls.TlsContexts;
@@ -195,6 +196,17 @@ public final class AdminClient implements JobReader {
           sent = oldest;
           body = sent.toJson();
           continue;
+        }
+        if (sent.analysis() != null && e.getMessage().contains("unknown key ")) {
+          JobSpec trees = sent;
+          sent =
+              AnalysisProgram.forOlderSites(trees)
+                  .filter(older -> !older.analysis().equals(trees.analysis()))
+                  .orElse(sent);
+          if (!sent.equals(trees)) {
+            body = sent.toJson();
+            continue;
+          }
         }
         if (Exchanges.areNoisy(sent)
             && e.getMessage().contains("local.head")

@@ -3,6 +3,7 @@ package io.tributary.simulation.virtual;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import io.tributary.client.SitePolicy;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.train.LocalTrainer;
@@ -239,6 +240,15 @@ class SolvedTableJobTest extends VirtualFederation {
     assertThat(Exchanges.areIn(row().spec())).isFalse();
     assertThat(ledger.contributors(row().runId())).hasSize(3);
     assertThat(logged()).contains("earlier defaults", "local.head", "a site's policy");
+  }
+
+  @Test
+  void aSiteThatGivesNoStatisticsGivesNoExactSums() {
+    deployed = true;
+    policy = SitePolicy.builder().statistics(false).build();
+    complete(job(TWO, ""), 3);
+    assertThat(Exchanges.areIn(row().spec())).isFalse();
+    assertThat(logged()).contains("local.head", "a site's policy");
   }
 
   @Test

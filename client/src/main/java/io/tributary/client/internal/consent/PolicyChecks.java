@@ -101,6 +101,9 @@ public final class PolicyChecks {
       why = "this site's policy.jobs has neither the job's name nor its digest";
     } else if (job.asksStatistics() && !givesStatistics(policy)) {
       why = NO_STATISTICS;
+    } else if (withholdsExactSums(policy, job)) {
+      why =
+          "the exact sums of a table count the rows of each value, and this site gives such counts only with policy.statistics: true";
     } else if (policy.models() != null
         && trains
         && !allows(
@@ -133,6 +136,14 @@ public final class PolicyChecks {
         .or(() -> objectionToUpdates(policy, job, job.rounds()));
   }
 
+  private static boolean withholdsExactSums(SitePolicy policy, JobSpec job) {
+    return job.data().features() != null
+        && Exchanges.areIn(job)
+        && !job.protectsRecords()
+        && policy.maxEpsilon() == null
+        && !givesStatistics(policy);
+  }
+
   private static boolean isUnlisted(SitePolicy policy, JobSpec job) {
     return policy.jobs() != null
         && !allows(
@@ -144,10 +155,13 @@ public final class PolicyChecks {
   }
 
   /**
-   * Whether the policy objects to what other defaults would change: the job's digest or its bytes.
+   * Whether the policy objects to what other defaults would change: the job's digest, its bytes, or
+   * a table's exact sums.
    */
   public static boolean exceedsALimit(SitePolicy policy, JobSpec job) {
-    return isUnlisted(policy, job) || objectionToUpdates(policy, job, job.rounds()).isPresent();
+    return isUnlisted(policy, job)
+        || withholdsExactSums(policy, job)
+        || objectionToUpdates(policy, job, job.rounds()).isPresent();
   }
 
   /** Why this site will not make so many updates for one job, if so. */
