@@ -111,7 +111,7 @@ class UnseenValuesTest {
     assertThat(here.run(0, "predict --model ~run --data ~new.csv --explain"))
         .containsPattern("50,a,.*age \\+0\\.000 against 50,\n")
         .containsPattern("85,b,.* against 50,\n")
-        .containsPattern(",c,.* against 50,age is missing: taken as 50\n")
+        .containsPattern(",c,.* against 50,age is missing: taken as 50 and flagged\n")
         .containsPattern("500,d,.*age is outside of the model's range");
   }
 }

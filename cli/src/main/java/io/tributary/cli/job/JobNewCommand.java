@@ -17,10 +17,13 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
 import io.tributary.common.job.DataRules;
 import io.tributary.common.job.Objective;
+import io.tributary.common.model.ModelDirectory;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.JobReader;
 import io.tributary.coordinator.job.RoundRecord;
+import java.io.File;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -140,6 +143,9 @@ final class JobNewCommand extends Verb {
           new AnalysisDraft(tables.read(from), analysis, this::warn).job(label, name, sites),
           "its columns and values come from your table.");
     }
+    Usage.require(
+        !continuesTable(),
+        "--model is the model of a table, which keeps its job: to continue it, see docs/how-to/next-month.md");
     FineTuningDraft.Wanted wanted = new FineTuningDraft.Wanted(objective, pairs, label);
     if (from != null && textColumns == null) {
       Optional<ImageCorpus> images = images();
@@ -224,6 +230,15 @@ final class JobNewCommand extends Verb {
       NextSteps.offerTrees(out(), commandLine().getParseResult(), out);
     }
     return exitCode;
+  }
+
+  private boolean continuesTable() {
+    if (model == null || !new File(model).isDirectory()) {
+      return false;
+    }
+    ModelDirectory found = ModelDirectory.at(Path.of(model));
+    return Files.exists(found.path().resolve(ModelDirectory.DESCRIPTION_FILE))
+        && found.description().table() != null;
   }
 
   /** A wide table is one of measurements, unless the command asks for a pretrained model. */

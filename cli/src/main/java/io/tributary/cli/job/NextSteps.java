@@ -113,9 +113,11 @@ public final class NextSteps {
       }
     }
     String name = draft.getFileName().toString().replaceFirst("\\.ya?ml$", "") + "-trees.yaml";
+    boolean assumesSites = !asked.hasMatchedOption("--sites");
     words.addAll(List.of("--analysis", "trees", "--out", draft.resolveSibling(name).toString()));
     out.println(
-        "Boosted trees also learn how columns interact, but reveal more of the rows. To draft them:");
+        "Boosted trees also learn how columns interact, but reveal more of the rows. To draft them"
+            + (assumesSites ? ", add --sites with the number of your sites to:" : ":"));
     out.println(
         "  "
             + command()

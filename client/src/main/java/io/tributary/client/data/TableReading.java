@@ -267,7 +267,9 @@ public final class TableReading {
                 + " is missing: "
                 + (field.feature().gap() == null
                     ? "no answer without it"
-                    : "taken as " + field.feature().gap()));
+                    : "taken as "
+                        + field.feature().gap()
+                        + (field.feature().knots() == null ? "" : " and flagged")));
       } else if (Float.isFinite(value) && field.isOutside(value)) {
         outside.add(name + " is outside of the model's range");
       }

@@ -16,8 +16,10 @@ public enum Outlook {
   PASSING,
   /** The site's set-up or its kind of data rules the job out, whatever its records hold. */
   UNSUITED,
-  /** The same job with shorter rounds, or without exact sums, may fit the site's policy. */
-  OVER_LIMIT,
+  /** The same job with shorter rounds may fit the site's policy. */
+  TOO_MANY_STEPS,
+  /** The table has too few rows for exact sums, but could train the same model. */
+  TOO_FEW_ROWS,
   /** Every further task of the run would be refused too. */
   LASTING;
 

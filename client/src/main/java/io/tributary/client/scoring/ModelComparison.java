@@ -1,6 +1,7 @@
 package io.tributary.client.scoring;
 
 import io.tributary.common.algorithm.Custom;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.page.ForestPlot;
 import io.tributary.common.page.Sheet;
@@ -225,6 +226,10 @@ public record ModelComparison(
     }
     if (job.server().optimizer() instanceof Custom) {
       lines.add("Only the federation used your server step.");
+    }
+    if (Exchanges.areAllOf(job)) {
+      lines.add("Each baseline was solved, with a ridge that its own validation records chose.");
+      return lines;
     }
     lines.add(
         "Each baseline chose how long to train by its own validation records, which flatters its scores on them. The federation kept its %s."

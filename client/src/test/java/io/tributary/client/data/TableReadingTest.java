@@ -71,8 +71,9 @@ class TableReadingTest {
     assertThat(reading.usable()).hasSize(ROWS);
     assertThat(messages(reading))
         .satisfiesExactly(
-            unseen -> assertThat(unseen).contains("count as other", "200 rows: k (12)"),
-            filled -> assertThat(filled).contains("filled", "200 rows: k (3)"));
+            unseen ->
+                assertThat(unseen).contains("count as other", "200 rows, they are: k (12) such as"),
+            filled -> assertThat(filled).contains("filled", "200 rows, they are: k (3)"));
     assertThat(reading.check().refusal()).isNull();
     assertThat(reading.check().unseenValues()).isEqualTo(Map.of("k", 12L));
     assertThat(reading.check().filledValues()).isEmpty();

@@ -20,8 +20,6 @@ import org.jspecify.annotations.NullMarked;
 /** Tells a user which method a job takes, why it is a weaker one, and which keys do nothing. */
 @NullMarked
 public final class JobMethod {
-  private static final String EARLIER_DEFAULTS =
-      "the job takes the defaults of an earlier release, for an older site, a site's policy or a run that began with them";
 
   private JobMethod() {}
 
@@ -149,14 +147,19 @@ public final class JobMethod {
     if (stated.impliedHead() == LocalTraining.Head.TRAINED) {
       return obstacle.orElse(FineTuningDefaults.OWN_FUNCTIONS);
     } else if (job.data().features() != null && !stated.asksForSolvedHead()) {
-      return obstacle.or(() -> TableDefaults.whyTrained(stated.keys())).orElse(EARLIER_DEFAULTS);
+      return obstacle
+          .or(() -> TableDefaults.whyTrained(stated.keys()))
+          .orElse("a site that the job needs is older, or gives no exact sums");
     } else if (!stated.states("model.from")) {
       return obstacle.orElse(
           job.protectsRecords()
               ? "privacy.protect is record, and the job does not state local.head: noisy"
               : "the job does not state local.head: solved");
     }
-    return obstacle.or(() -> FineTuningDefaults.whyHeadIsTrained(stated)).orElse(EARLIER_DEFAULTS);
+    return obstacle
+        .or(() -> FineTuningDefaults.whyHeadIsTrained(stated))
+        .orElse(
+            "the job takes the defaults of an earlier release, for an older site, a site's policy or a run that began with them");
   }
 
   /** Where it applies, the keys that match a pattern change nothing. */

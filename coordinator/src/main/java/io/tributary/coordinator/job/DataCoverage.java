@@ -92,7 +92,7 @@ public final class DataCoverage {
   /** Says what a fine-tuning job will read, or any job that will leave examples unread. */
   public Optional<String> planned() {
     if (Exchanges.areAllOf(job) && job.data().features() != null) {
-      return Optional.of("The job solves its model from sums over all training rows.");
+      return Optional.empty(); // the name of its method says all
     } else if (Exchanges.areAllOf(job)) {
       return Optional.of(
           "The job makes one pass over "

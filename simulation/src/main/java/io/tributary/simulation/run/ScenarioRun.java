@@ -90,7 +90,7 @@ public final class ScenarioRun {
         "statistics are asked of real sites: `tributary client explain` shows one site's answer");
     Require.that(
         (stated.model().initialWeights() == null) == startOf(stated).isEmpty(),
-        "a job with model.initial-weights needs --initial-weights DIR, and no other job takes it");
+        "a job with model.initial-weights needs --initial-weights DIR, and no other job takes it. The key's value is the digest that `tributary model show` prints as weights");
     requireOptionsFit(stated);
     SimulatedRecords rows = data.read(stated);
     try (TrainerProcesses processes =

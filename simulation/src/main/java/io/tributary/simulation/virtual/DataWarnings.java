@@ -27,7 +27,7 @@ public final class DataWarnings {
   private static final Pattern CLASSES = Pattern.compile("(classes (?:of the job )?that [^:]*):.*");
 
   /** The counts of unseen or filled cells, which those of the whole table include. */
-  private static final Pattern COLUMNS = Pattern.compile("(, in so many of \\d+ rows):.*");
+  private static final Pattern COLUMNS = Pattern.compile("(\\. Among \\d+ rows, they are):.*");
 
   private DataWarnings() {}
 

@@ -31,7 +31,7 @@ public final class SmallSitesPreview {
     return declining.isEmpty()
         ? Optional.empty()
         : Optional.of(
-            "under a real site's default policy, these sites would decline exact sums, because they have fewer than %d training rows of a class (policy.least-cell): %s. The job would then train its model, which is weaker"
+            "under a real site's default policy, these sites would decline exact sums, because they have fewer than %d training rows of a class (policy.least-cell): %s. The job would go on without them, or train its model if it needs them"
                 .formatted(leastCell, DataErrors.shown(declining)));
   }
 }

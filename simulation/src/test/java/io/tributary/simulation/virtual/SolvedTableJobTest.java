@@ -232,14 +232,27 @@ class SolvedTableJobTest extends VirtualFederation {
   }
 
   @Test
-  void aSiteThatIsTooSmallForExactSumsMakesTheJobTrainAndSaySo() {
+  void aJobGoesOnWithoutASiteThatIsTooSmallForExactSums() {
     deployed = true;
     leastCell = 10;
     sizes.put("c", 24);
     complete(job(TWO, ""), 3);
+    assertThat(Exchanges.areIn(row().spec())).isTrue();
+    assertThat(ledger.contributors(row().runId()))
+        .map(Object::toString)
+        .containsExactlyInAnyOrder("a", "b");
+    assertThat(logged()).contains("exact sums need at least 10 training rows of a class");
+  }
+
+  @Test
+  void aJobThatNeedsSuchASiteTrainsItsModelAndSaysSo() {
+    deployed = true;
+    leastCell = 10;
+    sizes.put("c", 24);
+    complete(job(TWO, "round: {cohort: 3}"), 3);
     assertThat(Exchanges.areIn(row().spec())).isFalse();
     assertThat(ledger.contributors(row().runId())).hasSize(3);
-    assertThat(logged()).contains("earlier defaults", "local.head", "a site's policy");
+    assertThat(logged()).contains("in place of solving it", "for exact sums: c.");
   }
 
   @Test

@@ -184,6 +184,11 @@ public final class JobFiles {
     }
     ModelDirectory ours = ModelDirectory.at(directory);
     if (Files.exists(ours.path().resolve(ModelDirectory.DESCRIPTION_FILE))) {
+      if (ours.description().table() != null) {
+        throw job.refused(
+            "model.from is %s, which holds no pretrained model: to continue it, add model.initial-weights: '%s' to the job that trained it"
+                .formatted(directory, ours.description().digest()));
+      }
       return withHistory(
           MergedBase.of(ours, job.from(), job.classes(), job.head()),
           Optional.of(Histories.of(ours)));

@@ -322,10 +322,7 @@ public final class TaskAdmission implements JobExaminer {
           return Optional.empty();
         }
         check = checked.check();
-        obstacle =
-            checked.isOverLimit()
-                ? Obstacle.OBSTACLE_LIMIT
-                : checked.kind() == Kind.READING ? Obstacle.OBSTACLE_PASSING : obstacle;
+        obstacle = checked.obstacle(obstacle);
         LOG.info(
             "job={} the coordinator asks whether this site could take part: {}",
             job.name(),
@@ -425,8 +422,13 @@ public final class TaskAdmission implements JobExaminer {
 
   /** The answer to {@code job check}, with what it means for a run. */
   private record Checked(SiteCheck check, Kind kind, RuntimeException refusalOrNull) {
-    boolean isOverLimit() {
-      return refusalOrNull != null && Outlook.OVER_LIMIT.isThatOf(refusalOrNull);
+    Obstacle obstacle(Obstacle otherwise) {
+      if (refusalOrNull != null && Outlook.TOO_MANY_STEPS.isThatOf(refusalOrNull)) {
+        return Obstacle.OBSTACLE_LIMIT;
+      } else if (refusalOrNull != null && Outlook.TOO_FEW_ROWS.isThatOf(refusalOrNull)) {
+        return Obstacle.OBSTACLE_FEW_ROWS;
+      }
+      return kind == Kind.READING ? Obstacle.OBSTACLE_PASSING : otherwise;
     }
 
     boolean preparing() {
@@ -676,6 +678,6 @@ public final class TaskAdmission implements JobExaminer {
   }
 
   private static void refuseSteps(String reason) {
-    throw new TaskRefusedException(reason, Outlook.OVER_LIMIT.cause(null));
+    throw new TaskRefusedException(reason, Outlook.TOO_MANY_STEPS.cause(null));
   }
 }

@@ -24,6 +24,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -61,6 +63,7 @@ final class SharedDefaults {
   private final long startedMillis;
   private final Map<String, Wait> waits = new HashMap<>(); // by run
   private final Map<String, CompletableFuture<JobSpec>> polls = new HashMap<>(); // by run
+  private final Map<String, SortedSet<SiteName>> smallSites = new HashMap<>(); // by run
   private Function<JobSpec, CompletableFuture<Poll>> poll =
       job -> CompletableFuture.completedFuture(new Poll());
 
@@ -118,6 +121,7 @@ final class SharedDefaults {
   /** Ends a job's wait. Returns whether it has used up its time for gathering sites. */
   boolean release(JobRow row) {
     boolean wasPolled = polls.remove(row.runId()) != null;
+    smallSites.remove(row.runId());
     Wait wait = waits.remove(row.runId());
     if (wait == null) {
       return false;
@@ -173,7 +177,10 @@ final class SharedDefaults {
     CompletableFuture<JobSpec> answer = polls.get(row.runId());
     if (answer == null) {
       Map<JobSpec, CompletableFuture<Poll>> asked = new HashMap<>();
-      Function<JobSpec, CompletableFuture<Poll>> ask = job -> asked.computeIfAbsent(job, poll);
+      Function<JobSpec, CompletableFuture<Poll>> ask =
+          job ->
+              asked.computeIfAbsent(
+                  job, any -> poll.apply(job).thenApply(found -> noteSmallSites(row, found)));
       answer =
           fitted(submission, ask)
               .thenCompose(
@@ -190,6 +197,20 @@ final class SharedDefaults {
       }
     }
     return answer.isDone() ? Optional.of(answer.join()) : Optional.empty();
+  }
+
+  private Poll noteSmallSites(JobRow row, Poll answers) {
+    answers
+        .willingness()
+        .forEach(
+            (site, willingness) -> {
+              if (willingness == Willingness.TOO_SMALL) {
+                smallSites
+                    .computeIfAbsent(row.runId(), any -> new TreeSet<>())
+                    .add(new SiteName(site));
+              }
+            });
+    return answers;
   }
 
   private static boolean hasOpenRounds(Submission submission) {
@@ -237,7 +258,14 @@ final class SharedDefaults {
         .thenCompose(ask)
         .thenCompose(
             answers -> {
-              if (!answers.containsValue(Willingness.OVER_LIMIT)) {
+              // Training in place of solving costs more than a few small sites add.
+              int needed =
+                  submission.takesAllSites()
+                      ? Math.max(submission.minSites(), answers.size() / 2 + 1)
+                      : choices.get(0).round().quorum();
+              if (!answers.containsValue(Willingness.OVER_LIMIT)
+                  && !(answers.containsValue(Willingness.TOO_SMALL)
+                      && OpenCohort.willing(answers) < needed)) {
                 return first;
               }
               CompletableFuture<JobSpec> later =
@@ -269,6 +297,11 @@ final class SharedDefaults {
     String note =
         "The job takes earlier defaults for %s, because %s"
             .formatted(String.join(", ", submission.changedKeys(chosen)), cause);
+    if (smallSites.containsKey(row.runId()) && !chosen.equals(knownToAll(submission))) {
+      note =
+          "The job trains its model in place of solving it, because it needs sites with too few rows of a class for exact sums: %s. To solve it without them, name only the others under `sites`."
+              .formatted(names(List.copyOf(smallSites.get(row.runId()))));
+    }
     stored.keepNote(row, note);
     LOG.warn("job={} {}", row.name(), note);
   }

@@ -11,6 +11,8 @@ enum Willingness {
   UNDECIDED,
   /** Its policy declines the job, but may allow it with earlier defaults. */
   OVER_LIMIT,
+  /** It has too few rows for a table's exact sums, and could train the model instead. */
+  TOO_SMALL,
   DECLINES;
 
   private static final Pattern LIMITS =
@@ -23,6 +25,7 @@ enum Willingness {
     return switch (answer.getObstacle()) {
       case OBSTACLE_PASSING -> UNDECIDED;
       case OBSTACLE_LIMIT -> OVER_LIMIT;
+      case OBSTACLE_FEW_ROWS -> TOO_SMALL;
       case OBSTACLE_OTHER, UNRECOGNIZED -> DECLINES;
       case OBSTACLE_UNSPECIFIED -> ofOlderSite(answer.getReason());
     };

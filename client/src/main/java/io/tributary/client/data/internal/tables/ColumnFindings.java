@@ -15,10 +15,12 @@ import io.tributary.common.config.Word;
 import io.tributary.common.model.Feature;
 import io.tributary.common.wire.SiteCheck;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.TreeMap;
@@ -264,6 +266,19 @@ public final class ColumnFindings {
             && Math.max(Math.abs(least), Math.abs(most)) < feature.spread() / 100;
     return (hasOtherUnit() && !conversion.isOutside(least / 1_000))
         || ((hasOtherUnit() || tiny) && !conversion.isOutside(least * 1_000));
+  }
+
+  /** Names the unseen values that are common enough for a job to list, or to be misspelled. */
+  String commonestUnseen() {
+    String words =
+        unknownCounts.entrySet().stream()
+            .filter(cell -> cell.getValue() >= SiteCheck.LEAST_COUNT)
+            .sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
+            .limit(2)
+            .map(
+                cell -> "\"" + text(Objects.requireNonNull(unknownCells.get(cell.getKey()))) + "\"")
+            .collect(Collectors.joining(" and "));
+    return words.isEmpty() ? "" : " such as " + words;
   }
 
   private List<String> unknownWords() {

@@ -4,6 +4,7 @@ import io.tributary.client.data.DataProblem;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -17,15 +18,15 @@ public final class ReplacedCells {
   /** Returns a warning of the unseen values and one of the filled ones, if there are any. */
   public static List<DataProblem> warnings(String path, List<ColumnFindings> columns, long rows) {
     return Stream.of(
-            counts(columns, ColumnFindings::unseenCells)
+            counts(columns, ColumnFindings::unseenCells, ColumnFindings::commonestUnseen)
                 .map(
                     counts ->
-                        "values that the job does not list count as other, in so many of %d rows: %s"
+                        "values that the job does not list count as other. Among %d rows, they are: %s"
                             .formatted(rows, counts)),
-            counts(columns, ColumnFindings::filledCells)
+            counts(columns, ColumnFindings::filledCells, any -> "")
                 .map(
                     counts ->
-                        "missing values are filled and flagged, in so many of %d rows: %s"
+                        "missing values are filled and flagged. Among %d rows, they are: %s"
                             .formatted(rows, counts)))
         .flatMap(Optional::stream)
         .map(message -> new DataProblem(DataProblem.Severity.WARNING, path, null, message))
@@ -33,7 +34,9 @@ public final class ReplacedCells {
   }
 
   private static Optional<String> counts(
-      List<ColumnFindings> columns, ToLongFunction<ColumnFindings> cells) {
+      List<ColumnFindings> columns,
+      ToLongFunction<ColumnFindings> cells,
+      Function<ColumnFindings, String> examples) {
     List<ColumnFindings> found =
         columns.stream()
             .filter(column -> cells.applyAsLong(column) > 0)
@@ -45,7 +48,9 @@ public final class ReplacedCells {
     String named =
         found.stream()
             .limit(MAX_NAMED_COLUMNS)
-            .map(column -> column.name() + " (" + cells.applyAsLong(column) + ")")
+            .map(
+                column ->
+                    column.name() + " (" + cells.applyAsLong(column) + ")" + examples.apply(column))
             .collect(Collectors.joining(", "));
     return Optional.of(
         found.size() <= MAX_NAMED_COLUMNS

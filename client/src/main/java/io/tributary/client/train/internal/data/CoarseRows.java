@@ -80,7 +80,7 @@ public final class CoarseRows {
             || (!smallClasses.isEmpty() && (classesLeft < 2 || 2 * kept.length < all.count()));
     return tooFew
         ? Optional.of(
-            "exact sums need at least %d training rows%s, and this site has fewer: state local.head: trained or differential privacy, or let the site lower policy.least-cell"
+            "exact sums need at least %d training rows%s (policy.least-cell), and this site has fewer. A job that needs this site trains its model instead, which is weaker; any other goes on without it"
                 .formatted(leastCell, smallClasses.isEmpty() ? "" : " of a class"))
         : Optional.empty();
   }

@@ -191,7 +191,7 @@ public sealed interface Split {
       CoarseRows coarse = new CoarseRows(scaled, training, leastCell);
       Optional<String> refusal = coarse.refusal();
       if (refusal.isPresent()) {
-        throw new TaskRefusedException(refusal.get(), Outlook.OVER_LIMIT.cause(null));
+        throw new TaskRefusedException(refusal.get(), Outlook.TOO_FEW_ROWS.cause(null));
       }
       return coarse;
     }
