@@ -151,7 +151,7 @@ class BoostingTest {
 
   @ParameterizedTest
   @CsvSource({"1, 200", "2, 200", "3, 200", "2, 3"})
-  @Tag("slow")
+  @org.junit.jupiter.api.Tag("slow")
   void tuningGivesTheStatedTreesWithTheLowestValidationLoss(int classes, int count)
       throws IOException {
     String keys =
@@ -230,7 +230,7 @@ class BoostingTest {
   }
 
   @Test
-  @Tag("slow")
+  @org.junit.jupiter.api.Tag("slow")
   void manyClassesAndCovariatesNeedFormat4AndHaveNoFallback() throws IOException {
     String classes =
         "outcome: {name: y, values: "
