@@ -67,18 +67,19 @@ class UnseenValuesTest {
     assertThat(answers.get(2)).matches("60,paused,no,(yes|no),.*paused.*taken as other\"");
     assertThat(answers.get(4)).startsWith("old,never,no,,,,").contains("no number: no answer");
     assertThat(answers.subList(5, 45)).allMatch(line -> line.matches(".*,0\\.\\d+,"));
-    assertThat(here.run(0, "evaluate --model ~run --data ~new.csv"))
+    assertThat(here.run(0, "evaluate --model ~run --data ~new.csv --subgroups dose"))
         .contains("dose (1)", "age has \"old\" (rows: 1)", "left out with its row");
   }
 
   @Test
   void draftedTreesAnswerEveryRow() throws IOException {
-    assertThat(train(" --analysis trees")).contains("540 rows: dose (7)");
+    assertThat(train(" --analysis trees")).contains("540 rows, they are: dose (7)");
     List<String> answers = answers();
     assertThat(answers.subList(1, 45)).allMatch(line -> line.matches(".*,0\\.\\d+,0\\.\\d+,.*"));
     assertThat(answers.get(2)).contains("taken as other");
     assertThat(answers.get(4)).endsWith("which is no number: taken as missing\"");
-    assertThat(here.run(0, "evaluate --model ~run --data ~new.csv")).contains("taken as missing");
+    assertThat(here.run(0, "evaluate --model ~run --data ~new.csv --subgroups dose"))
+        .contains("taken as missing");
   }
 
   @Test

@@ -179,7 +179,7 @@ final class EvaluateCommand extends Verb {
     ScoringSet records = RowData.testSet(read, table, "--data " + data, this::warn);
     Subgroups subgroups = null;
     if (subgroupColumn != null) {
-      int[] usable = new TableReading(rows, read.rows(), table).understood().usable();
+      int[] usable = new TableReading(rows, read.rows(), table).usable();
       subgroups =
           Subgroups.of(
               subgroupColumn,

@@ -226,10 +226,12 @@ public record Feature(
     return knots != null ? 0 : mean != null ? mean : middle();
   }
 
-  /** The median of its knots, or the middle of its range, or else its mean. */
+  /** With knots, its gap or else their median. Otherwise the middle of its range, or its mean. */
   public double middle() {
     if (knots != null) {
-      return (knots.get((knots.size() - 1) / 2) + knots.get(knots.size() / 2)) / 2;
+      return gap != null
+          ? Double.parseDouble(gap)
+          : (knots.get((knots.size() - 1) / 2) + knots.get(knots.size() / 2)) / 2;
     }
     return range != null ? (range.get(0) + range.get(1)) / 2 : mean != null ? mean : 0;
   }

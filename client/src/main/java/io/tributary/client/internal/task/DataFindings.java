@@ -41,7 +41,11 @@ public final class DataFindings {
           job.protectsRecords()
               ? ofRecords(new ModelTrainer(null, data).records(job), "data.person")
               : dataset.findings());
-      return problems.stream().filter(problem -> problem.severity() == Severity.WARNING).toList();
+      // A site's refusal names no cell of its table, so the simulation's user gets those here.
+      return problems.stream()
+          .filter(
+              problem -> problem.severity() == Severity.WARNING || job.data().features() != null)
+          .toList();
     } catch (TaskRefusedException toldByTheSimulation) {
       return List.of();
     }

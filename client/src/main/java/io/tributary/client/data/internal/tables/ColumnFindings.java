@@ -335,11 +335,12 @@ public final class ColumnFindings {
       List<String> words = unknownWords();
       String remedy =
           feature.categorical()
-              ? "none of the job's %s (%s): mend the rows, or map them by data.columns.%s.values in the site's file"
+              ? "none of the job's %s (%s): mend the rows, or map them by data.columns.%s.values in the site's file%s"
                   .formatted(
                       isLabel ? "classes" : "values",
                       DataErrors.shown(feature.values()),
-                      feature.name())
+                      feature.name(),
+                      isLabel ? ". If they are further classes, add them to the job's" : "")
               : noNumber(words.get(0));
       problems.add(
           at(
