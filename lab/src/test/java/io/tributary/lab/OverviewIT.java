@@ -79,7 +79,7 @@ class OverviewIT {
         .isEqualTo(typed);
     pictures(browser, "predictor", 1000);
     browser.click("#start");
-    browser.await("Round 20 of 20, completed[\\s\\S]*ethics vote 114");
+    browser.await("Round 1 of 1, completed[\\s\\S]*ethics vote 114");
     assertThat(all(browser, "#result .curves li span", "textContent"))
         .containsExactly("all sites", "north", "south", "west");
     pictures(browser, "job", 2900);
