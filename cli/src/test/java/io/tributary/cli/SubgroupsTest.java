@@ -62,7 +62,7 @@ class SubgroupsTest {
   @ValueSource(
       strings = {
         "rounds: 2, data: {features: [{name: x, range: [-4, 4]}], label: {name: y, classes: [well, ill]}}, model: {preset: logistic-regression}, local: {learning-rate: 0.1, steps: 40}",
-        "analysis: {method: trees, outcome: {name: y, values: [well, ill]}, covariates: [x], trees: {count: 3, learning-rate: 0.5}}"
+        "analysis: {method: trees, outcome: {name: y, values: [well, ill]}, covariates: [x], trees: {tune: true, max-depth: 3, count: 3, learning-rate: 0.5}}"
       })
   void aTableIsScoredByAColumnThatIsNoFeatureAndARareOutcomeByItsAuc(String keys)
       throws IOException {
