@@ -102,7 +102,7 @@ final class UnfitColumns {
   private static boolean repeatsLongNumbers(ColumnProfile column) {
     double[] sorted = column.numbers().toArray();
     int repeats = sorted.length - column.distinctNumbers();
-    // Of a float, the last digits are lost, so the spellings must say what is round.
+    // A float loses a long number's last digits, so only its spelling shows whether it is round.
     return !CodeColumns.isNamedAsAmount(column)
         && sorted[0] >= 0
         && sorted[sorted.length / 4] >= 1e6

@@ -105,7 +105,10 @@ final class ColumnEffects {
         : List.of(feature.middle() - feature.spread(), feature.middle() + feature.spread());
   }
 
-  /** Of several classes, it is the logit less the mean logit, since only differences count. */
+  /**
+   * Returns what a feature's value adds to one output. With several classes, the mean over the
+   * classes is subtracted, because a softmax sees only differences.
+   */
   private double sum(int f, float value, int output) {
     float[] vector = new float[inputs.width()];
     inputs.write(f, value, vector);

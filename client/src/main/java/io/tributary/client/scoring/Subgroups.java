@@ -46,7 +46,7 @@ public record Subgroups(String column, List<List<String>> values) {
         .formatted(SiteColumn.SUBGROUPS, column, MAX_SUBGROUPS);
   }
 
-  /** Of records that consist of these rows, texts or images. */
+  /** Groups records by a column. Each record lists the indices of its rows, texts or images. */
   public static Subgroups of(String column, List<int[]> records, IntFunction<String> valueOf) {
     return new Subgroups(
         column,

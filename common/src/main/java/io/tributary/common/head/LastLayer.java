@@ -149,7 +149,7 @@ public final class LastLayer {
     return head;
   }
 
-  /** The reverse. Of two classes, it returns only that logit's row. */
+  /** Undoes {@link #halved}: the two rows of two classes become the row of their one logit. */
   private float[] joined(float[] head) {
     if (!paired) {
       return head;

@@ -43,7 +43,7 @@ public final class Ranking {
     this.counts = counts;
   }
 
-  /** Of exact log-odds. It sorts both arrays. */
+  /** Ranks examples by their exact log-odds. It sorts both arrays in place. */
   public static Ranking of(double[] others, double[] cases) {
     Arrays.sort(others);
     Arrays.sort(cases);
@@ -62,7 +62,7 @@ public final class Ranking {
     return new Ranking(distinct, distinct, new BitSet(), Arrays.copyOf(counts, 2 * levels));
   }
 
-  /** Of bins in any order. Those with the same edges, as of several classes, are pooled. */
+  /** Ranks binned examples. The bins may come in any order, and equal bins are added up. */
   public static Ranking of(List<Bin> bins) {
     SortedMap<Double, Bin> sorted = new TreeMap<>();
     bins.stream()
@@ -129,7 +129,7 @@ public final class Ranking {
     return IntStream.range(0, levels()).mapToLong(this::cases).sum();
   }
 
-  /** Of a bin, the middle between its edges. */
+  /** Returns a level's probability. For a bin, that lies midway between its edges. */
   double probability(int level) {
     return low[level] == high[level]
         ? sigmoid(low[level])

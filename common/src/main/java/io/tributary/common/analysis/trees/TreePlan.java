@@ -18,7 +18,7 @@ final class TreePlan {
     SCORES
   }
 
-  /** Of the training set and of the validation set. */
+  /** One word holds the training loss, and one the validation loss. */
   static final int LOSS_WORDS = 2;
 
   private static final int MAX_CLASSES = 100;

@@ -52,9 +52,7 @@ record TreeState(
     return round == plan.rounds() || candidates.stream().noneMatch(each -> grows(plan, each));
   }
 
-  /**
-   * Of grown candidates the one with the lowest validation loss, and of equal ones the shallowest.
-   */
+  /** Returns the candidate with the lowest validation loss. The shallowest wins a tie. */
   Candidate chosen(TreePlan plan) {
     return tunes(plan)
         ? Collections.min(candidates, Comparator.comparingDouble(each -> each.loss(each.best())))

@@ -117,12 +117,17 @@ public class RowData extends Dataset {
     long[] hashes = new long[usable.length];
     for (int row = 0; row < hashes.length; row++) {
       source.read(row, values);
-      for (float value : values) {
-        hashes[row] =
-            Long.rotateLeft((hashes[row] + Float.floatToIntBits(value)) * 0x9E3779B97F4A7C15L, 31);
-      }
+      hashes[row] = hash(0, values);
     }
     return LongStream.of(hashes);
+  }
+
+  static long hash(long seed, float[] row) {
+    long hash = seed;
+    for (float value : row) {
+      hash = Long.rotateLeft((hash + Float.floatToIntBits(value)) * 0x9E3779B97F4A7C15L, 31);
+    }
+    return hash;
   }
 
   /** Reads rows without any scaling that depends on the site. */

@@ -204,11 +204,7 @@ public sealed interface Split {
       long sum = 0;
       for (int i = 0; i < all.count(); i++) {
         all.source().read(i, row);
-        long hash = i < training.count() ? 1 : 2;
-        for (float value : row) {
-          hash = Long.rotateLeft((hash + Float.floatToIntBits(value)) * 0x9E3779B97F4A7C15L, 31);
-        }
-        sum += hash;
+        sum += RowData.hash(i < training.count() ? 1 : 2, row);
       }
       return sum;
     }
