@@ -49,8 +49,8 @@ public final class Processor {
   private static boolean takesInt8(Precision precision, int width) {
     return switch (precision) {
       // In plain loops, rounding the inputs would cost more than the integers save.
-      case AUTO -> width >= WORTH_ROUNDING && usesKernels() && hasOneDnn();
-      case INT8 -> hasOneDnn();
+      case AUTO -> width >= WORTH_ROUNDING && usesKernels() && Int8.WORKS;
+      case INT8 -> Int8.WORKS;
       case AUTO_WITHOUT_INT8, FLOAT32, BFLOAT16 -> false;
     };
   }
@@ -109,5 +109,9 @@ public final class Processor {
   private static final class Bfloat16 {
     static final boolean WORKS =
         hasOneDnn() && OneDnn.hasBfloat16() && TrialMatmul.roundsRightly(OneDnn::matmul);
+  }
+
+  private static final class Int8 {
+    static final boolean WORKS = hasOneDnn() && Int8Trial.passes(OneDnn::integerGemm);
   }
 }
