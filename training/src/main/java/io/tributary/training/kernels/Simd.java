@@ -2,6 +2,7 @@ package io.tributary.training.kernels;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
 import java.lang.management.ManagementFactory;
+import org.slf4j.LoggerFactory;
 
 /**
  * Chooses this process's kernels, by the processor and Java's options and never by timing, so that
@@ -9,6 +10,7 @@ import java.lang.management.ManagementFactory;
  */
 public final class Simd {
   private static final String MODULE = "jdk.incubator.vector";
+  private static final String FLAG = "--add-modules " + MODULE;
 
   /** The fastest that run here. */
   public static final Kernels KERNELS = choose();
@@ -25,6 +27,12 @@ public final class Simd {
       if ("false".equals(System.getProperty("tributary.simd")) || !compilesVectors()) {
         return new PlainKernels();
       }
+      if (!option("TieredStopAtLevel").equals("4")) {
+        return plainUnless("with " + FLAG + " and without -XX:TieredStopAtLevel");
+      }
+      if (System.getProperty("java.vm.info", "").contains("emulated-client")) {
+        return new PlainKernels();
+      }
       if (ModuleLayer.boot().findModule(MODULE).isEmpty()) {
         // With --add-modules Java prints a warning at each start. The launcher exports this
         // instead.
@@ -36,9 +44,20 @@ public final class Simd {
           .asSubclass(Kernels.class)
           .getDeclaredConstructor()
           .newInstance();
-    } catch (ReflectiveOperationException | IllegalArgumentException | LinkageError e) {
-      return new PlainKernels(); // no access, no such module, or not HotSpot on x86 or ARM
+    } catch (ReflectiveOperationException e) {
+      return plainUnless("with " + FLAG);
+    } catch (IllegalArgumentException | LinkageError e) {
+      return new PlainKernels(); // not HotSpot on x86 or ARM
     }
+  }
+
+  /** Our own launcher leaves the options out only where nothing is computed. */
+  private static Kernels plainUnless(String started) {
+    if (System.getProperty("tributary.dist") == null) {
+      LoggerFactory.getLogger(Simd.class)
+          .warn("Tributary computes with plain loops, which is slower: start Java {}", started);
+    }
+    return new PlainKernels();
   }
 
   /**
@@ -48,8 +67,6 @@ public final class Simd {
     return hasVectorUnit()
         && option("UseFMA").equals("true")
         && option("UseCompiler").equals("true")
-        && option("TieredStopAtLevel").equals("4")
-        && !System.getProperty("java.vm.info", "").contains("emulated-client")
         && !System.getProperty("java.vm.version", "").contains("jvmci");
   }
 
