@@ -28,17 +28,27 @@ public final class Bootstrap {
    * @param statistics computes them from how often each record counts
    */
   static Map<Metric, Estimate> of(int records, Function<int[], Map<Metric, Double>> statistics) {
-    int[] weights = new int[records];
-    Arrays.fill(weights, 1);
-    Map<Metric, Double> values = statistics.apply(weights);
+    return inBlocks(records, 1, block -> List.of(statistics.apply(block[0])));
+  }
+
+  /**
+   * The same for statistics that take several resamples at once. The size must divide their number.
+   */
+  static Map<Metric, Estimate> inBlocks(
+      int records, int size, Function<int[][], List<Map<Metric, Double>>> statistics) {
+    int[][] block = new int[size][records];
+    Arrays.fill(block[0], 1);
+    Map<Metric, Double> values = statistics.apply(new int[][] {block[0]}).get(0);
     List<Map<Metric, Double>> resampled = new ArrayList<>();
     SplittableRandom random = new SplittableRandom(0);
     while (records >= MIN_RECORDS && resampled.size() < RESAMPLES) {
-      Arrays.fill(weights, 0);
-      for (int i = 0; i < records; i++) {
-        weights[random.nextInt(records)]++;
+      for (int[] weights : block) {
+        Arrays.fill(weights, 0);
+        for (int i = 0; i < records; i++) {
+          weights[random.nextInt(records)]++;
+        }
       }
-      resampled.add(statistics.apply(weights));
+      resampled.addAll(statistics.apply(block));
     }
     Map<Metric, Estimate> estimates = new EnumMap<>(Metric.class);
     values.forEach(

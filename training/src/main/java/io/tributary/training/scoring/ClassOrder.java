@@ -63,6 +63,11 @@ final class ClassOrder {
     return counts;
   }
 
+  /** The same for each of several resamples. */
+  long[][] counts(PackedWeights weights) {
+    return weights.sums(records, cells, 2 * levels);
+  }
+
   /** The share of pairs in which the case ranks above the other example. A tie counts half. */
   static double auc(long[] counts) {
     double cases = 0;

@@ -140,10 +140,11 @@ public record ScoredRecords(Objective objective, List<List<ScoredExample>> recor
     if (types > 0 || objective == Objective.REGRESSION) {
       WeightedScores weighted = new WeightedScores(records, objective, types);
       scores.putAll(
-          Bootstrap.of(
+          Bootstrap.inBlocks(
               records.size(),
+              PackedWeights.RESAMPLES,
               weights -> {
-                resampled.run();
+                Stream.of(weights).forEach(any -> resampled.run());
                 return weighted.of(weights);
               }));
     } else {

@@ -13,6 +13,7 @@ import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Computes the scores of classes, entities and numbers when each record counts a given number of
@@ -50,8 +51,24 @@ final class WeightedScores {
     this.sizes = records.stream().mapToInt(List::size).toArray();
   }
 
-  Map<Metric, Double> of(int[] weights) {
-    return objective == Objective.REGRESSION ? ofNumbers(weights) : ofTypes(weights);
+  /** The scores of each of up to {@link PackedWeights#RESAMPLES} resamples. */
+  List<Map<Metric, Double>> of(int[][] weights) {
+    if (objective == Objective.REGRESSION) {
+      return Stream.of(weights).map(this::ofNumbers).toList();
+    }
+    PackedWeights packed = new PackedWeights(weights);
+    double[] aucs = new double[weights.length];
+    double[] precisions = new double[weights.length];
+    for (ClassOrder order : orders.values()) {
+      long[][] levels = order.counts(packed);
+      for (int r = 0; r < levels.length; r++) {
+        aucs[r] += ClassOrder.auc(levels[r]);
+        precisions[r] += Ranking.averagePrecision(levels[r]);
+      }
+    }
+    return IntStream.range(0, weights.length)
+        .mapToObj(r -> ofTypes(weights[r], aucs[r], precisions[r]))
+        .toList();
   }
 
   /** The AUC or the average precision of each type that has one. */
@@ -100,7 +117,8 @@ final class WeightedScores {
     }
   }
 
-  private Map<Metric, Double> ofTypes(int[] weights) {
+  /** Takes the sums of the types' AUCs and average precisions. */
+  private Map<Metric, Double> ofTypes(int[] weights, double aucs, double precisions) {
     List<TypeCounts> all = counts(records, types, weights);
     Map<Metric, Double> scores = new EnumMap<>(Metric.class);
     // As in scikit-learn and seqeval, a type that is neither expected nor predicted has no score.
@@ -115,13 +133,7 @@ final class WeightedScores {
     } else {
       averaged = List.of(all.stream().reduce(new TypeCounts(0, 0, 0), TypeCounts::plus));
     }
-    double aucs = 0;
-    double precisions = 0;
-    for (ClassOrder order : orders.values()) {
-      long[] levels = order.counts(weights);
-      aucs += ClassOrder.auc(levels);
-      precisions += Ranking.averagePrecision(levels);
-    }
+
     // These are no numbers if a resample has left one of the types without cases.
     scores.put(Metric.AUC, aucs / orders.size());
     scores.put(Metric.AVERAGE_PRECISION, precisions / orders.size());
