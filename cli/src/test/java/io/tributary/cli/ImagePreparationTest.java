@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
-import io.tributary.cli.predict.AskedModel;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteImages;
+import io.tributary.client.predict.internal.kinds.AskedModel;
 import io.tributary.common.base.Submission;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.InitialWeights;

@@ -10,8 +10,12 @@ import io.tributary.training.finetune.FineTuningEngine;
 import io.tributary.training.pretrained.internal.heads.ConstrainedTags;
 import io.tributary.training.torch.TorchEngine;
 import java.io.IOException;
+import java.util.Iterator;
+import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.ObjIntConsumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Computes loss and accuracy of batches: adds up cross-entropy and right answers. Of a model that
@@ -46,20 +50,10 @@ final class AnswerEvaluator {
   void add(LanguageModelEngine model, float[] parameters, TokenBatch batch) {
     if (model instanceof TorchEngine torch && head.languageModel()) {
       TorchEngine.Score score = torch.score(parameters, batch);
-      loss += score.loss();
-      right += score.right();
-      targets += batch.targetCount();
-    } else if (model instanceof FineTuningEngine tuned
-        && tuned.scoresOnDevice()
-        && head.languageModel()) {
+      addTokens(score.loss(), batch.targetCount(), score.right());
+    } else if (model instanceof FineTuningEngine tuned && head.languageModel()) {
       tuned.score(
-          parameters,
-          batch,
-          (slot, ownLoss, isRight) -> {
-            loss += ownLoss;
-            right += isRight ? 1 : 0;
-            targets++;
-          });
+          parameters, batch, (slot, ownLoss, isRight) -> addTokens(ownLoss, 1, isRight ? 1 : 0));
     } else {
       add((same, each) -> model.logitsAtTargets(parameters, same, each), batch);
     }
@@ -71,6 +65,44 @@ final class AnswerEvaluator {
     if (entities != null) {
       entities.add(batch, answered);
     }
+  }
+
+  /** The same with a row of logits for each slot that has a target. */
+  void add(List<float[]> logits, TokenBatch batch) {
+    Iterator<float[]> rows = logits.iterator();
+    add(
+        (same, each) ->
+            IntStream.range(0, batch.slots())
+                .filter(slot -> batch.target(slot) != TokenBatch.NO_TARGET)
+                .forEach(slot -> each.accept(rows.next(), slot)),
+        batch);
+  }
+
+  void addTokens(double summedLoss, long count, long rightCount) {
+    loss += summedLoss;
+    targets += count;
+    right += rightCount;
+  }
+
+  /** Evaluates a language model on each sequence of a batch. */
+  static List<Evaluation> ofEachSequence(
+      TextModelConfig config, LanguageModelEngine model, float[] parameters, TokenBatch batch) {
+    List<AnswerEvaluator> each =
+        Stream.generate(() -> new AnswerEvaluator(config, 1)).limit(batch.sequences()).toList();
+    if (each.size() == 1) {
+      each.get(0).add(model, parameters, batch);
+    } else if (model instanceof FineTuningEngine tuned) {
+      tuned.score(
+          parameters,
+          batch,
+          (slot, loss, right) -> each.get(slot / batch.length()).addTokens(loss, 1, right ? 1 : 0));
+    } else {
+      model.logitsAtTargets(
+          parameters,
+          batch,
+          (logits, slot) -> each.get(slot / batch.length()).addSlot(logits, batch, slot));
+    }
+    return each.stream().map(AnswerEvaluator::evaluation).toList();
   }
 
   private void addSlot(float[] logits, TokenBatch batch, int slot) {

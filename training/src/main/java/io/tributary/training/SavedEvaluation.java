@@ -6,6 +6,7 @@ import io.tributary.common.spill.BlockStore;
 import io.tributary.common.spill.LoopCheckpoint;
 import io.tributary.common.spill.WorkScope;
 import io.tributary.common.store.FloatFile;
+import io.tributary.training.engine.ForwardQueue;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.TokenBatch;
 import java.nio.FloatBuffer;
@@ -53,29 +54,42 @@ final class SavedEvaluation {
     return sums.map(LoopCheckpoint::resume).orElse(0);
   }
 
-  void add(LanguageModelEngine engine, float[] parameters, TokenBatch batch, int index) {
-    if (logits.isEmpty()) {
-      evaluator.add(engine, parameters, batch);
+  /** A language model computes the batch at once, and any other in its queue. */
+  void add(
+      LanguageModelEngine model,
+      ForwardQueue queue,
+      float[] parameters,
+      TokenBatch batch,
+      int index) {
+    if (head.languageModel()) {
+      evaluator.add(model, parameters, batch);
       sums.ifPresent(loop -> loop.reached(index + 1, batches));
       return;
     }
     BlockStore.Key key = new BlockStore.Key(0, index);
-    int width = 1 + head.classes(); // a slot, and its logits
-    float[] rows =
-        logits
-            .get()
-            .floats(key)
-            .orElseGet(
-                () -> {
-                  FloatBuffer all = FloatBuffer.allocate(batch.targetCount() * width);
-                  engine.logitsAtTargets(
-                      parameters,
-                      batch,
-                      (own, slot) -> all.put((float) slot).put(own, 0, width - 1));
-                  float[] found = Arrays.copyOf(all.array(), all.position());
-                  logits.get().put(key, found);
-                  return found;
-                });
+    Optional<float[]> saved = logits.flatMap(store -> store.floats(key));
+    if (saved.isPresent()) {
+      queue.then(() -> addRows(saved.get(), batch));
+      return;
+    }
+    queue.submit(
+        engine -> rows(engine, parameters, batch),
+        rows -> {
+          logits.ifPresent(store -> store.put(key, rows));
+          addRows(rows, batch);
+        });
+  }
+
+  /** Each row is a slot, and then its logits. */
+  private float[] rows(LanguageModelEngine engine, float[] parameters, TokenBatch batch) {
+    FloatBuffer all = FloatBuffer.allocate(batch.targetCount() * (1 + head.classes()));
+    engine.logitsAtTargets(
+        parameters, batch, (own, slot) -> all.put((float) slot).put(own, 0, head.classes()));
+    return Arrays.copyOf(all.array(), all.position());
+  }
+
+  private void addRows(float[] rows, TokenBatch batch) {
+    int width = 1 + head.classes();
     evaluator.add(
         (same, each) -> {
           for (int at = 0; at < rows.length; at += width) {

@@ -10,63 +10,119 @@ import io.tributary.training.examples.RecordExamples;
 import io.tributary.training.finetune.FineTuningEngine;
 import io.tributary.training.scoring.ScoredExample;
 import io.tributary.training.torch.TorchEngine;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.ObjIntConsumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 
-/** Scores a model on one text at a time. Every model gets the same masked tokens. */
+/** Scores a model on each text, in packed batches. Every model gets the same masked tokens. */
 @NullMarked
 public final class TextScorer {
   private final TextModelConfig config;
   private final LanguageModelEngine model;
   private final float[] parameters;
-  private final TokenBatch one;
+  private final int batchSize;
 
-  TextScorer(TextModelConfig config, LanguageModelEngine model, float[] parameters) {
+  TextScorer(TextModelConfig config, LanguageModelEngine model, float[] parameters, int batchSize) {
     this.config = config;
     this.model = model;
     this.parameters = parameters;
-    this.one = TokenBatch.of(config, 1);
+    this.batchSize = batchSize;
   }
 
-  /** Scores a usable text: a language model window by window, and any other as one example. */
-  public List<ScoredExample> score(RecordExamples texts, int text, Runnable windowDone) {
-    HeadRules.Kind kind = config.head().kind();
-    if (kind == HeadRules.Kind.TOKEN_CLASSIFICATION) {
-      Evaluation whole = evaluate(texts, new int[] {text}, windowDone);
-      return List.of(
-          ScoredExample.Found.of(whole.totalLoss(), whole.targetCount(), whole.answers().counts()));
-    }
-    List<ScoredExample> scored = new ArrayList<>();
-    fill(
-        texts,
-        text,
-        () -> {
-          scored.add(
-              kind.languageModel()
-                  ? window()
-                  : kind == HeadRules.Kind.MULTI_LABEL ? labels() : classOrNumber());
-          windowDone.run();
-        });
-    return scored;
+  /**
+   * Scores usable texts: for a language model window by window, and otherwise each as one example.
+   *
+   * @param each gets the examples in their order, with their text's place among the chosen ones
+   */
+  public void score(
+      RecordExamples texts, int[] chosen, Runnable windowDone, ObjIntConsumer<ScoredExample> each) {
+    scoreInto(Optional.empty(), texts, chosen, windowDone, each);
   }
 
-  /** Adds up these texts, as a site does with its validation set. */
-  public Evaluation evaluate(RecordExamples texts, int[] chosen, Runnable windowDone) {
-    AnswerEvaluator evaluator = new AnswerEvaluator(config, 1);
-    for (int text : chosen) {
-      fill(
-          texts,
-          text,
-          () -> {
-            evaluator.add(model, parameters, one);
-            windowDone.run();
-          });
+  /** As {@link #score}, and returns the sums that a site would report of these texts. */
+  public Evaluation evaluate(
+      RecordExamples texts, int[] chosen, Runnable windowDone, ObjIntConsumer<ScoredExample> each) {
+    AnswerEvaluator total = new AnswerEvaluator(config, 1);
+    scoreInto(Optional.of(total), texts, chosen, windowDone, each);
+    return total.evaluation();
+  }
+
+  private void scoreInto(
+      Optional<AnswerEvaluator> total,
+      RecordExamples texts,
+      int[] chosen,
+      Runnable windowDone,
+      ObjIntConsumer<ScoredExample> each) {
+    if (config.head().languageModel()) {
+      scoreTokens(total, texts, chosen, windowDone, each);
+      return;
     }
-    return evaluator.evaluation();
+    try (var packer = BatchPacker.ofLogits(config, model, batchSize, parameters)) {
+      for (int i = 0; i < chosen.length; i++) {
+        int place = i;
+        AnswerEvaluator tagged = config.head().perToken() ? new AnswerEvaluator(config, 1) : null;
+        windows(
+            texts,
+            chosen[i],
+            one ->
+                packer.add(
+                    one,
+                    logits -> {
+                      total.ifPresent(sums -> sums.add(logits, one));
+                      if (tagged != null) {
+                        tagged.add(logits, one);
+                      } else {
+                        each.accept(scored(one, logits.get(0)), place);
+                      }
+                      windowDone.run();
+                    }));
+        if (tagged != null) {
+          packer.then(() -> each.accept(found(tagged.evaluation()), place));
+        }
+      }
+      packer.finish();
+    }
+  }
+
+  private void scoreTokens(
+      Optional<AnswerEvaluator> total,
+      RecordExamples texts,
+      int[] chosen,
+      Runnable windowDone,
+      ObjIntConsumer<ScoredExample> each) {
+    int size = model instanceof TorchEngine ? 1 : batchSize; // PyTorch scores only whole batches
+    try (BatchPacker<Evaluation> packer =
+        new BatchPacker<>(
+            config,
+            model,
+            size,
+            (engine, batch) -> AnswerEvaluator.ofEachSequence(config, engine, parameters, batch))) {
+      for (int i = 0; i < chosen.length; i++) {
+        int place = i;
+        windows(
+            texts,
+            chosen[i],
+            one ->
+                packer.add(
+                    one,
+                    window -> {
+                      total.ifPresent(
+                          sums ->
+                              sums.addTokens(
+                                  window.totalLoss(), window.targetCount(), window.rightCount()));
+                      each.accept(
+                          new ScoredExample.Tokens(
+                              window.totalLoss(), window.targetCount(), window.rightCount()),
+                          place);
+                      windowDone.run();
+                    }));
+      }
+      packer.finish();
+    }
   }
 
   /** The positions of a language model's example at which its likeliest token is the target. */
@@ -75,7 +131,7 @@ public final class TextScorer {
       return torch.rightTokens(parameters, example);
     }
     BitSet right = new BitSet();
-    if (model instanceof FineTuningEngine tuned && tuned.scoresOnDevice()) {
+    if (model instanceof FineTuningEngine tuned) {
       tuned.score(parameters, example, (slot, loss, isRight) -> right.set(slot, isRight));
       return right;
     }
@@ -94,29 +150,32 @@ public final class TextScorer {
     return best;
   }
 
-  private void fill(RecordExamples texts, int text, Runnable filled) {
-    texts.fill(text, true, new CounterRandom(text, "scored text"), one, filled);
+  /** Gives each window of a text as a new batch of one. */
+  private void windows(RecordExamples texts, int text, Consumer<TokenBatch> each) {
+    TokenBatch reused = TokenBatch.of(config, 1);
+    texts.fill(
+        text,
+        true,
+        new CounterRandom(text, "scored text"),
+        reused,
+        () -> {
+          TokenBatch one = TokenBatch.of(config, 1);
+          one.setSequence(0, reused);
+          each.accept(one);
+        });
   }
 
-  private ScoredExample window() {
-    AnswerEvaluator evaluator = new AnswerEvaluator(config, 1);
-    evaluator.add(model, parameters, one);
-    Evaluation window = evaluator.evaluation();
-    return new ScoredExample.Tokens(window.totalLoss(), window.targetCount(), window.rightCount());
+  private static ScoredExample.Found found(Evaluation text) {
+    return ScoredExample.Found.of(text.totalLoss(), text.targetCount(), text.answers().counts());
   }
 
-  private ScoredExample labels() {
-    float[] logits = Arrays.copyOf(model.logits(parameters, one), config.head().classes());
-    ValueTally tally = new ValueTally(config.head());
-    tally.add(logits, one, 0);
-    Evaluation text = tally.evaluation();
-    return ScoredExample.Found.of(text.totalLoss(), text.targetCount(), text.answers().counts())
-        .withLogits(logits);
-  }
-
-  private ScoredExample classOrNumber() {
+  private ScoredExample scored(TokenBatch one, float[] logits) {
     HeadRules head = config.head();
-    float[] logits = model.logits(parameters, one);
+    if (head.kind() == HeadRules.Kind.MULTI_LABEL) {
+      ValueTally tally = new ValueTally(head);
+      tally.add(logits, one, 0);
+      return found(tally.evaluation()).withLogits(logits);
+    }
     if (head.kind() == HeadRules.Kind.REGRESSION) {
       float label = one.value(0, 0);
       return new ScoredExample.Value(

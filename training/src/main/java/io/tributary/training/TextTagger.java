@@ -4,49 +4,68 @@ import io.tributary.common.model.Span;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.tags.TagDecoder;
 import io.tributary.common.tags.TagSet;
-import io.tributary.training.engine.LanguageModelEngine;
-import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.TaggedText;
 import io.tributary.training.examples.TextInput;
 import io.tributary.training.examples.TextWords;
 import io.tributary.training.pretrained.internal.heads.ConstrainedTags;
 import io.tributary.training.tokens.TextTokenizer;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
-/** Asks a model for the tags of one text after the other, however long. Confined to one thread. */
+/** Asks a model for the tags of texts, however long. Confined to one thread. */
 public final class TextTagger implements AutoCloseable {
   /** A word with the index of its tag. */
   public record Tagged(TextWords.Word word, int tag, double probability) {}
 
-  private final float[] weights;
+  /** A text with its words, or with none if {@link TextWords} shall find them. */
+  public record Input(String text, List<Span> words) {}
+
   private final TagSet tags;
   private final TagDecoder decoder;
   private final TextInput.Encoder encoder;
-  private final TokenBatch batch;
-  private final LanguageModelEngine engine;
+  private final ModelLogits model;
 
   /** Loads the maths library; the tokenizer stays the caller's. */
   public TextTagger(TextModelConfig config, float[] weights, TextTokenizer tokenizer, TagSet tags) {
-    this.weights = weights;
+
     this.tags = tags;
     this.decoder = new TagDecoder(tags, ConstrainedTags.suit(config));
     this.encoder = new TextInput.Encoder(tokenizer, config, false);
-    this.batch = TokenBatch.of(config, 1);
-    this.engine = ModelEngines.open(config, 1, false);
+    this.model = new ModelLogits(config, weights);
   }
 
-  /** Tags the given words of a text, or if there are none, those that {@link TextWords} finds. */
-  public List<Tagged> tag(String text, List<Span> given) {
-    TextWords words = new TextWords(encoder, text, given);
+  /** Returns the tagged words of each text. */
+  public List<List<Tagged>> tag(List<Input> texts) {
+    List<List<Tagged>> all = new ArrayList<>(Collections.nCopies(texts.size(), List.of()));
+    model.compute(
+        texts.size(),
+        sink ->
+            IntStream.range(0, texts.size())
+                .forEach(i -> add(texts.get(i), sink, tagged -> all.set(i, tagged))));
+    return all;
+  }
+
+  private void add(Input text, ModelLogits.Sink sink, Consumer<List<Tagged>> callback) {
+    TextWords words = new TextWords(encoder, text.text(), text.words());
     TaggedText asked = new TaggedText(encoder, words, new int[words.words().size()], tags);
     List<float[]> logits = new ArrayList<>();
-    for (int window = 0; window < asked.windows(); window++) {
-      batch.clear();
-      asked.fill(window, false, batch, 0);
-      engine.logitsAtTargets(weights, batch, (ofWord, slot) -> logits.add(ofWord.clone()));
+    for (int i = 0; i < asked.windows(); i++) {
+      int window = i;
+      sink.add(
+          one -> asked.fill(window, false, one, 0),
+          rows -> {
+            logits.addAll(rows);
+            if (window == asked.windows() - 1) {
+              callback.accept(decode(words, logits));
+            }
+          });
     }
+  }
+
+  private List<Tagged> decode(TextWords words, List<float[]> logits) {
     decoder.clear();
     logits.forEach(decoder::add);
     int[] chosen = decoder.tags();
@@ -65,6 +84,6 @@ public final class TextTagger implements AutoCloseable {
 
   @Override
   public void close() {
-    engine.close();
+    model.close();
   }
 }

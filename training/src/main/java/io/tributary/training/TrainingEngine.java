@@ -11,6 +11,7 @@ import io.tributary.common.tensor.Layout;
 import io.tributary.training.backend.BackendKind;
 import io.tributary.training.engine.ClassWeights;
 import io.tributary.training.engine.ComputeThreads;
+import io.tributary.training.engine.ForwardQueue;
 import io.tributary.training.engine.HeadEncoder;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.Precision;
@@ -18,6 +19,7 @@ import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.Examples;
 import io.tributary.training.examples.RecordExamples;
+import io.tributary.training.finetune.FineTuningEngine;
 import io.tributary.training.frozen.FrozenHead;
 import io.tributary.training.frozen.HeadVectors;
 import io.tributary.training.frozen.OwnClasses;
@@ -27,6 +29,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import java.util.function.LongConsumer;
 import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
@@ -56,6 +59,7 @@ public final class TrainingEngine implements AutoCloseable {
   private final int encodingThreads;
   private LanguageModelEngine.Factory engines;
   private Precision precision;
+  private IntSupplier coreFactor = () -> 1;
   ParameterUpdate.Moments moments = ParameterUpdate.Moments.USUAL; // tests take others
 
   // Of the model in use.
@@ -92,6 +96,11 @@ public final class TrainingEngine implements AutoCloseable {
     this.encodingThreads = encodingThreads;
     this.precision = precision;
     this.engines = (model, size, trains) -> ModelEngines.open(model, size, trains, precision);
+  }
+
+  /** See {@link FineTuningEngine#borrowIdleCores}. Call it before the first task. */
+  public void borrowIdleCores(IntSupplier factor) {
+    coreFactor = factor;
   }
 
   /** Names what opens the engines, before the first task: a site chooses by its own file. */
@@ -272,16 +281,23 @@ public final class TrainingEngine implements AutoCloseable {
     if (examples.count() == 0) {
       return evaluator.evaluation();
     }
-    Consumer<TokenBatch> told = batch -> progress.accept(evaluator.targetCount());
+    Runnable told = () -> progress.accept(evaluator.targetCount());
     if (job != null && Exchanges.areIn(job)) {
-      try (HeadVectors cached = headVectors(parameters)) {
-        Consumer<TokenBatch> add = batch -> evaluator.add(cached::logitsAtTargets, batch);
+      try (HeadVectors cached = headVectors(parameters);
+          ForwardQueue queue = training.forwardQueue()) {
         inBatches(
             examples,
             0,
             batchSize,
             checkNotCancelled,
-            (batch, index) -> add.andThen(told).accept(batch));
+            (batch, index) -> {
+              cached.logitsAtTargets(
+                  queue,
+                  batch,
+                  logits -> evaluator.add((same, each) -> logits.accept(each), batch));
+              queue.then(told);
+            });
+        queue.finish();
       }
     } else {
       Loaded model = load(parameters, batchSize, false);
@@ -289,15 +305,18 @@ public final class TrainingEngine implements AutoCloseable {
       SavedEvaluation saved =
           new SavedEvaluation(
               config, parameters, evaluator, (examples.count() - 1) / batchSize + 1);
-      inBatches(
-          examples,
-          saved.resume(),
-          batchSize,
-          checkNotCancelled,
-          (batch, index) -> {
-            saved.add(model.engine(), model.parameters(), batch, index);
-            told.accept(batch);
-          });
+      try (ForwardQueue queue = model.engine().forwardQueue()) {
+        inBatches(
+            examples,
+            saved.resume(),
+            batchSize,
+            checkNotCancelled,
+            (batch, index) -> {
+              saved.add(model.engine(), queue, model.parameters(), batch, index);
+              queue.then(told);
+            });
+        queue.finish();
+      }
     }
     return evaluator.evaluation();
   }
@@ -308,10 +327,9 @@ public final class TrainingEngine implements AutoCloseable {
       int batchSize,
       Runnable checkNotCancelled,
       ObjIntConsumer<TokenBatch> each) {
-    TokenBatch batch = TokenBatch.of(config, batchSize);
     for (int first = skipped * batchSize; first < examples.count(); first += batchSize) {
       checkNotCancelled.run();
-      batch.clear();
+      TokenBatch batch = TokenBatch.of(config, batchSize);
       for (int i = 0; i < batchSize && first + i < examples.count(); i++) {
         examples.fill(first + i, batch, i);
       }
@@ -396,10 +414,11 @@ public final class TrainingEngine implements AutoCloseable {
     }
   }
 
-  /** Scores single texts with the model in use, until the engine's next task. */
-  public TextScorer scorer(float[] parameters) {
-    Loaded model = load(parameters, 1, false);
-    return new TextScorer(config, model.engine(), model.parameters());
+  /** Scores so many examples at a time with the model in use, until the engine's next task. */
+  public TextScorer scorer(float[] parameters, int examples) {
+    int batchSize = examples == 1 || BatchPacker.mixesTexts(config) ? 1 : evaluationBatch(examples);
+    Loaded model = load(parameters, batchSize, false);
+    return new TextScorer(config, model.engine(), model.parameters(), batchSize);
   }
 
   /** An engine with the parameters that it takes: the caller's own array, or only its head. */
@@ -460,6 +479,9 @@ public final class TrainingEngine implements AutoCloseable {
     if (training == null) {
       training = engines.open(config, batchSize, true);
       trainingBatch = batchSize;
+      if (training instanceof FineTuningEngine tuned) {
+        tuned.borrowIdleCores(coreFactor);
+      }
     }
     return training;
   }

@@ -5,13 +5,13 @@ import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.cli.model.ModelPath;
 import io.tributary.cli.options.TableOptions;
-import io.tributary.cli.predict.AskedModel;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableReading;
+import io.tributary.client.predict.internal.kinds.AskedModel;
 import io.tributary.client.scoring.FittedScores;
 import io.tributary.client.scoring.Subgroups;
 import io.tributary.client.scoring.TestAdvice;
@@ -50,7 +50,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "evaluate",
     description = {
-      "Evaluate a model and its base model on your own data.",
+      "Evaluate a model on your own data, beside a baseline.",
       "It prints the task's usual scores with 95%% confidence intervals, a classifier's confusion matrix, calibration and thresholds, and a few answers of a chat model. All of the data is scored, so name data that the model was not trained on. See docs/how-to/evaluating.md."
     },
     footer = {
@@ -251,11 +251,11 @@ final class EvaluateCommand extends Verb {
       warn(
           "no base is scored, because an export or a model from the hub does not say what it was before training");
       first = null;
+    } else if (origin.baseOnlyGuesses() && !output.json()) {
+      first = null; // a constant answer is the better baseline, but scripts read the key base
     }
     LiveLine.show(shown);
-    try (TrainingEngine engine =
-        new TrainingEngine(
-            ThreadsVariable.read().orElse(Runtime.getRuntime().availableProcessors()), 1)) {
+    try (TrainingEngine engine = new TrainingEngine(ThreadsVariable.orAllCores(), 1)) {
       TestScores scores =
           new TestScores(
               records.score(engine, asked.weights().get(), progress.of("model")),

@@ -1,7 +1,8 @@
 package io.tributary.cli.evaluate;
 
 import io.tributary.cli.Usage;
-import io.tributary.cli.predict.AskedModel;
+import io.tributary.cli.predict.ModelHome;
+import io.tributary.client.predict.internal.kinds.AskedModel;
 import io.tributary.client.scoring.Baseline;
 import io.tributary.client.scoring.FinishedJob;
 import io.tributary.common.algorithm.LocalTraining;
@@ -41,7 +42,7 @@ public final class ModelOrigin {
     this.model = model;
     this.config = model.description().config();
 
-    Optional<JobSpec> inLedger = model.jobInLedger();
+    Optional<JobSpec> inLedger = ModelHome.job(model);
     Usage.require(
         inLedger.map(known -> known.model().personal()).isEmpty(),
         "the job has model.personal, and the coordinator's model has these tensors untrained: take the model under finished/ in a site's home");
@@ -57,7 +58,7 @@ public final class ModelOrigin {
   }
 
   private @Nullable Path imported() throws IOException {
-    Path imported = model.home().resolve("imported");
+    Path imported = ModelHome.of(model).resolve("imported");
     return job.isEmpty()
         ? null
         : CachedStarts.find(
@@ -92,6 +93,14 @@ public final class ModelOrigin {
         && Arrays.equals(firstWeights(), model.weights().get());
   }
 
+  /** Whether the first weights have an untrained head, or are all untrained. */
+  boolean baseOnlyGuesses() {
+    return initial == null
+        && (config.base() == null
+            || !(model.description().textConfig().head().languageModel()
+                || config.base().classifier()));
+  }
+
   /** What the first weights are, in words. */
   String base() {
     if (initial != null) {
@@ -100,7 +109,7 @@ public final class ModelOrigin {
     if (config.base() == null) {
       return "the same network with untrained weights";
     }
-    return model.description().textConfig().head().languageModel() || config.base().classifier()
+    return !baseOnlyGuesses()
         ? OneLine.of(config.base().name()) + ", as it was before this job"
         : "the pretrained model with an untrained head, so it only guesses";
   }

@@ -1,7 +1,7 @@
 package io.tributary.cli.evaluate;
 
 import io.tributary.cli.Usage;
-import io.tributary.cli.predict.AskedModel;
+import io.tributary.client.predict.internal.kinds.AskedModel;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TextModelConfig;

@@ -27,6 +27,7 @@ import io.tributary.training.decode.TokenText;
 import io.tributary.training.decode.TokenizerText;
 import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.DecodedModel;
+import io.tributary.training.engine.KeptEngine;
 import io.tributary.training.jobs.JobOutline;
 import io.tributary.training.pretrained.BaseTokenizers;
 import io.tributary.training.pretrained.PretrainedModel;

@@ -2,6 +2,9 @@ package io.tributary.cli.predict;
 
 import io.tributary.client.data.AnnotatedText;
 import io.tributary.client.data.TextRows;
+import io.tributary.client.predict.Prediction;
+import io.tributary.client.predict.internal.kinds.AskedModel;
+import io.tributary.client.predict.internal.kinds.EntityPredictor;
 import io.tributary.client.targets.Target;
 import io.tributary.client.targets.TargetReader;
 import io.tributary.common.job.AnswerSums;
@@ -12,6 +15,8 @@ import io.tributary.common.tags.Tag;
 import io.tributary.common.tags.TagSet;
 import io.tributary.training.TextTagger;
 import io.tributary.training.examples.WordTags;
+import java.io.IOException;
+import java.io.Writer;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,28 +35,42 @@ final class EntityAnswers {
   private final List<String> classes;
   private final TagSet tags;
   private final TargetReader targets;
-  private final TextTagger tagger;
+  private final EntityPredictor predictor;
   private final MatchCounter matches;
   private long scoredWords;
   private int unscored;
   private int texts;
   private long entities;
 
-  EntityAnswers(AskedModel model, TextTagger tagger) {
+  EntityAnswers(AskedModel model, EntityPredictor predictor) {
     this.classes = model.classes();
     this.tags = new TagSet(classes);
     this.targets = new TargetReader(model.description().textConfig().head(), classes);
-    this.tagger = tagger;
+    this.predictor = predictor;
     this.matches = new MatchCounter(tags.types().size());
   }
 
+  void write(List<TextRows.Row> rows, Writer out) {
+    var words =
+        predictor.tag(
+            rows.stream()
+                .map(row -> new TextTagger.Input(row.text().text(), row.text().words()))
+                .toList());
+    try {
+      for (int i = 0; i < rows.size(); i++) {
+        out.write(line(rows.get(i), words.get(i)));
+      }
+    } catch (IOException e) {
+      throw AnswerCsv.unwritable(e);
+    }
+  }
+
   /** The row as it came, with its prediction. */
-  String line(TextRows.Row row) {
+  private String line(TextRows.Row row, List<TextTagger.Tagged> words) {
     AnnotatedText text = row.text();
-    List<TextTagger.Tagged> words = tagger.tag(text.text(), text.words());
     List<Entity> found =
-        tags.entities(words.stream().mapToInt(TextTagger.Tagged::tag)).stream()
-            .map(span -> entity(text.text(), span.label(), words.subList(span.start(), span.end())))
+        predictor.entities(text.text(), words).entities().stream()
+            .map(each -> entity(text.text(), each))
             .toList();
     texts++;
     entities += found.size();
@@ -75,17 +94,13 @@ final class EntityAnswers {
         + "\n";
   }
 
-  private static Entity entity(String text, String label, List<TextTagger.Tagged> words) {
-    int start = words.get(0).word().start();
-    int end = words.get(words.size() - 1).word().end();
-    double score =
-        words.stream().mapToDouble(TextTagger.Tagged::probability).average().orElseThrow();
+  private static Entity entity(String text, Prediction.Entity found) {
     return new Entity(
-        text.substring(start, end),
-        label,
-        text.codePointCount(0, start),
-        text.codePointCount(0, end),
-        Math.rint(score * 1e4) / 1e4);
+        found.text(),
+        found.label(),
+        text.codePointCount(0, found.start()),
+        text.codePointCount(0, found.end()),
+        Math.rint(found.probability() * 1e4) / 1e4);
   }
 
   private void score(AnnotatedText text, List<TextTagger.Tagged> words) {

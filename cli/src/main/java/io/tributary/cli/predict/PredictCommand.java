@@ -7,55 +7,51 @@ import io.tributary.cli.options.NewOutput;
 import io.tributary.cli.options.TableOptions;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
+import io.tributary.client.data.AnnotatedText;
 import io.tributary.client.data.DataFiles;
 import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.DataSource;
+import io.tributary.client.data.Markup;
+import io.tributary.client.data.Picture;
 import io.tributary.client.data.Pictures;
-import io.tributary.client.data.Rows;
 import io.tributary.client.data.Table;
-import io.tributary.client.data.TableReading;
+import io.tributary.client.data.TableStream;
+import io.tributary.client.data.TaskColumns;
+import io.tributary.client.data.TextColumns;
 import io.tributary.client.data.TextRows;
-import io.tributary.client.data.cells.LabelCells;
-import io.tributary.client.data.cells.Numeral;
+import io.tributary.client.predict.Prediction;
+import io.tributary.client.predict.TextPair;
+import io.tributary.client.predict.internal.kinds.AskedModel;
+import io.tributary.client.predict.internal.kinds.EntityPredictor;
+import io.tributary.client.predict.internal.kinds.ImagePredictor;
+import io.tributary.client.predict.internal.kinds.NetworkRowPredictor;
+import io.tributary.client.predict.internal.kinds.OutputDecoder;
+import io.tributary.client.predict.internal.kinds.PixelPredictor;
+import io.tributary.client.predict.internal.kinds.RowPredictor;
+import io.tributary.client.predict.internal.kinds.TextPredictor;
 import io.tributary.client.scoring.TestScores;
 import io.tributary.client.train.internal.data.VocabularyFit;
-import io.tributary.common.analysis.FittedModel;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.config.ThreadsVariable;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.config.Word;
-import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.Objective;
-import io.tributary.common.model.Feature;
+import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.VisionRules;
-import io.tributary.common.page.CsvCells;
-import io.tributary.common.tags.TagSet;
-import io.tributary.common.tags.ThresholdCounts;
-import io.tributary.training.TextTagger;
-import io.tributary.training.table.ScaledRows;
-import io.tributary.training.table.TableEngine;
-import io.tributary.training.tokens.TextTokenizer;
+import io.tributary.training.engine.ComputeThreads;
 import java.io.IOException;
-import java.math.BigDecimal;
-import java.math.RoundingMode;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
-import java.util.Comparator;
+import java.util.Iterator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
-import java.util.function.BiConsumer;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.apache.commons.csv.CSVFormat;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -76,7 +72,7 @@ import picocli.CommandLine.Option;
       "  tributary predict --model dslim/bert-base-NER --data notes.txt"
     })
 final class PredictCommand extends Verb {
-  private static final int EXPLAINED_COLUMNS = 3;
+  private static final long ANY_LENGTH = 1L << 60;
 
   @Option(
       names = "--model",
@@ -122,11 +118,9 @@ final class PredictCommand extends Verb {
 
   private final Counted shown = new Counted();
   private List<String> classes = List.of(); // none for a number
-  private boolean multiLabel;
   private boolean ofAnalysis;
-  private char point; // before decimals, as the table has it
-  private int rows;
-  private int unanswered;
+  private long rows;
+  private long unanswered;
 
   @Override
   public Integer call() throws IOException {
@@ -134,8 +128,7 @@ final class PredictCommand extends Verb {
     tables.defaultToDatasetOf(model);
     ModelDescription description = asked.description();
     TableConfig table = description.table();
-    Optional<FittedModel> fitted = AnalysisAnswers.model(asked);
-    ofAnalysis = fitted.isPresent();
+    ofAnalysis = asked.fitted().isPresent();
     Usage.require(
         !ofAnalysis || !explain,
         "--explain is for neural networks: `tributary model show` prints the coefficients or feature importance of an analysis");
@@ -157,8 +150,8 @@ final class PredictCommand extends Verb {
     Usage.require(
         (table == null && !ofAnalysis) || text == null,
         "--text is for texts, but the model reads a table: leave it out");
-    classes = fitted.map(FittedModel::classes).orElseGet(asked::classes);
-    multiLabel = Objective.of(description.config()) == Objective.MULTI_LABEL;
+    classes = asked.classes();
+    boolean multiLabel = Objective.of(description.config()) == Objective.MULTI_LABEL;
     boolean tags = Objective.of(description.config()) == Objective.TOKEN_CLASSIFICATION;
     Usage.require(
         threshold == null
@@ -167,16 +160,15 @@ final class PredictCommand extends Verb {
             + threshold
             + " but must be between 0 and 1, for a model of two classes or of several labels");
     if (multiLabel && threshold == null) {
-      Optional<Double> own = asked.threshold();
-      threshold = own.orElse(ThresholdCounts.UNFITTED);
-      err().println(TestScores.thresholdRemark(own) + " --threshold sets another.");
+      err().println(TestScores.thresholdRemark(asked.threshold()) + " --threshold sets another.");
     }
-    if (asked.jobInLedger().map(job -> job.model().personal()).isPresent()) {
+    if (ModelHome.job(asked).map(job -> job.model().personal()).isPresent()) {
       err()
           .printf(
               "warning: job %s has model.personal, and the coordinator's model has these tensors untrained: take the model under finished/ in a site's home%n",
               OneLine.of(description.run()));
     }
+    useAllCores(description.config());
     if (tags) {
       answerEntities(asked);
       return 0;
@@ -186,19 +178,16 @@ final class PredictCommand extends Verb {
           .println(
               "warning: the answers are CSV, whatever the name of --out says: let it end in .csv");
     }
-    if (ofAnalysis) {
-      Table read = tables.read(data);
-      AnalysisAnswers answers = new AnalysisAnswers(fitted.orElseThrow(), read, this::warn);
-      write(read, cells -> answers.of(rows));
-    } else if (ofImages) {
-      answerImages(asked);
+    OutputDecoder outputs = new OutputDecoder(asked, threshold);
+    if (ofImages) {
+      answerImages(asked, outputs);
     } else if (table != null && table.image() != null) {
       Usage.require(!explain, "--explain is for tables, but the model reads images: leave it out");
-      answerPictures(table, asked.weights().get());
-    } else if (table != null) {
-      answerRows(table, asked.weights().get(), tables.read(data));
+      answerPictures(asked, outputs);
+    } else if (table != null || ofAnalysis) {
+      answerRows(asked, outputs);
     } else {
-      answerTexts(asked, tables.read(data));
+      answerTexts(asked, outputs);
     }
     LiveLine.finish();
     if (out != null) {
@@ -213,118 +202,179 @@ final class PredictCommand extends Verb {
     return unanswered == rows ? UserErrorException.Kind.FAILED.exitCode() : 0;
   }
 
-  private void answerImages(AskedModel asked) throws IOException {
-    ImageAnswers.Asked images = ImageAnswers.asked(tables.stated().images(data, null));
-    List<ImageAnswers.Row> files = images.rows();
-    try (ImageAnswers model = new ImageAnswers(asked)) {
+  /** Only the networks that ND4J computes need it loaded. */
+  private static void useAllCores(ModelConfig config) {
+    if (config instanceof TableConfig table
+        ? table.convolves()
+        : config instanceof TextModelConfig && config.base() == null) {
+      ComputeThreads.use(ThreadsVariable.orAllCores());
+    } else {
+      ComputeThreads.useInJava(ThreadsVariable.orAllCores());
+    }
+  }
+
+  private void answerImages(AskedModel asked, OutputDecoder outputs) throws IOException {
+    ImageRows.Asked images = ImageRows.asked(tables.stated().images(data, null));
+    AtomicLong done = new AtomicLong();
+    try (ImagePredictor predictor = new ImagePredictor(asked, outputs)) {
       write(
-          Stream.concat(images.names().stream(), Stream.of("frame")).toList(),
+          with(images.names(), "frame"),
           false,
-          print -> {
-            for (int done = 0; done < files.size(); done++) {
-              List<Answer> frames = model.of(files.get(done).file());
-              for (int frame = 0; frame < frames.size(); frame++) {
-                print.accept(
-                    Stream.concat(
-                            files.get(done).cells().stream(),
-                            Stream.of(Integer.toString(frame + 1)))
-                        .toArray(String[]::new),
-                    frames.get(frame));
-              }
-              shown.at("answering image", done + 1, files.size());
-            }
+          csv -> {
+            Parts<ImageRows.Row> parts =
+                new Parts<>(
+                    part -> {
+                      var answers =
+                          predictor.predictFrames(part.stream().map(ImageRows.Row::file).toList());
+                      for (int i = 0; i < part.size(); i++) {
+                        for (int frame = 0; frame < answers.get(i).size(); frame++) {
+                          csv.add(
+                              with(part.get(i).cells(), Integer.toString(frame + 1)),
+                              answers.get(i).get(frame),
+                              "");
+                        }
+                      }
+                      shown.at(
+                          "answering image", done.addAndGet(part.size()), images.rows().size());
+                    });
+            images.rows().forEach(row -> parts.add(row, Parts.IMAGE));
+            parts.finish();
           });
     }
   }
 
-  private void answerPictures(TableConfig config, float[] weights) throws IOException {
-    float[] row = new float[config.inputs()];
+  private static List<String> with(List<String> cells, String last) {
+    return Stream.concat(cells.stream(), Stream.of(last)).toList();
+  }
+
+  /** A model's input, and the cells that stand before its answer. */
+  private record Line<I>(List<String> cells, I input) {}
+
+  private <I> Parts<Line<I>> partsInto(
+      AnswerCsv csv, Function<List<I>, List<Prediction>> predict, String progress, long total) {
+    return new Parts<>(
+        part -> {
+          Iterator<Prediction> answers =
+              predict.apply(part.stream().map(Line::input).toList()).iterator();
+          part.forEach(line -> csv.add(line.cells(), answers.next(), ""));
+          shown.at(progress, csv.rows(), Math.max(csv.rows(), total));
+        });
+  }
+
+  private void answerPictures(AskedModel asked, OutputDecoder outputs) throws IOException {
     DataSource source = tables.source(data);
     int files = DataFiles.at(data).size();
     Usage.require(files > 0, data + " holds no images: name one, or a folder of them");
-    try (TableEngine engine = new TableEngine(config, weights)) {
+    try (PixelPredictor predictor = new PixelPredictor(asked, outputs)) {
       write(
           List.of("file", "picture"),
           false,
-          print ->
-              Pictures.read(
-                  source,
-                  DataLimits.standard(),
-                  (file, place, label, picture) -> {
-                    Optional<String> misfit = picture.misfit(config.image());
-                    if (misfit.isEmpty()) {
-                      picture.read(config.image().channels(), row);
+          csv -> {
+            Parts<Line<Picture>> parts =
+                partsInto(csv, predictor::predictDecoded, "answering image", files);
+            Pictures.read(
+                source,
+                DataLimits.standard(),
+                (file, place, label, picture) ->
+                    parts.add(
+                        new Line<>(List.of(file.toString(), Integer.toString(place)), picture),
+                        picture.bytes().length / 64));
+            parts.finish();
+          });
+    }
+  }
+
+  private TableStream openTable() {
+    LiveLine.show("reading " + data.getFileName());
+    return new TableStream(
+        tables.source(data), DataLimits.builder().maxFileBytes(ANY_LENGTH).build());
+  }
+
+  private void answerRows(AskedModel asked, OutputDecoder outputs) throws IOException {
+    try (RowPredictor predictor = RowPredictor.of(asked, outputs)) {
+      TableStream table = openTable();
+      Table first = table.first();
+      predictor.check(first, this::warn);
+      if (first.rows() < table.rows()) {
+        err()
+            .printf(
+                "Warnings cover the first %s of %s rows. The column note covers all.%n",
+                first.rows(), table.rows());
+      }
+      write(
+          first.names(),
+          first.decisions().decimalComma(),
+          csv ->
+              table.forEachPart(
+                  Parts.MAX_ROWS,
+                  (part, cells) -> {
+                    List<Prediction> answers = predictor.predictTable(part);
+                    List<String> reasons =
+                        explain
+                            ? ((NetworkRowPredictor) predictor).explain(part)
+                            : Collections.nCopies(cells.size(), "");
+                    for (int i = 0; i < cells.size(); i++) {
+                      csv.add(List.of(cells.get(i)), answers.get(i), reasons.get(i));
                     }
-                    print.accept(
-                        new String[] {file.toString(), Integer.toString(place)},
-                        misfit
-                            .map(why -> Answer.none(why))
-                            .orElseGet(() -> new Answer(engine.predict(row), "", "")));
-                    shown.at("answering image", rows, Math.max(rows, files));
+                    shown.at("answering row", csv.rows(), table.rows());
                   }));
     }
   }
 
-  private void answerRows(TableConfig config, float[] weights, Table table) throws IOException {
-    List<Feature> features = config.features();
+  private void answerTexts(AskedModel asked, OutputDecoder outputs) throws IOException {
+    TableStream table = openTable();
+    Table first = table.first();
+    first.decisions().warnings().forEach(this::warn);
+    List<String> names =
+        Optional.ofNullable(text != null ? text : first.source().text())
+            .or(() -> TaskColumns.pairIn(first.names()).filter(any -> asked.mayReadPairs()))
+            .orElse(List.of(TextColumns.TEXT));
+    boolean pairs = asked.mayReadPairs() && names.size() == 2;
     Usage.require(
-        features.stream().allMatch(feature -> feature.scale() == null),
-        model
-            + " has columns with scale: site, and only a site knows its scaling: take the model"
-            + " under finished/ in that site's home");
-    int[] all = IntStream.range(0, table.rows()).toArray();
-    TableReading reading =
-        new TableReading(table, IntStream.of(all), features, null).answerable(this::warn);
-    ScaledRows scaled = reading.scaled(all, features);
-    TableEngine engine = new TableEngine(config, weights);
-    float[] row = new float[features.size()];
-    write(
-        table,
-        cells -> {
-          String note = reading.note(rows);
-          if (Arrays.binarySearch(reading.usable(), rows) < 0) {
-            return Answer.none(note);
-          }
-          scaled.source().read(rows, row);
-          double[] values = engine.predict(row);
-          int of = values.length <= 2 ? values.length - 1 : AnswerSums.mostProbable(values);
-          return new Answer(
-              values, explain ? explanation(features, engine.explain(row, of)) : "", note);
-        });
+        pairs || asked.description().textConfig().head().pairs() == null,
+        "the model reads pairs of texts: name two columns, as by --text FIRST,SECOND");
+    List<Integer> columns = names.stream().map(name -> first.column(name, "--text")).toList();
+    if (pairs) {
+      writeTexts(
+          table,
+          columns,
+          TextPredictor.ofPairs(asked, outputs),
+          both -> new TextPair(both.first(), both.second()));
+    } else {
+      writeTexts(table, columns, TextPredictor.ofTexts(asked, outputs), AnnotatedText::text);
+    }
   }
 
-  private void warnOf(VocabularyFit vocabulary) {
-    vocabulary.warning().ifPresent(warning -> err().println("warning: " + warning));
-  }
-
-  private void warn(DataProblem warning) {
-    err().println("warning: " + OneLine.of(warning.toString(), Integer.MAX_VALUE));
-  }
-
-  private static String explanation(List<Feature> features, double[] moved) {
-    return IntStream.range(0, moved.length)
-        .boxed()
-        .sorted(Comparator.comparingDouble(f -> -Math.abs(moved[f])))
-        .limit(EXPLAINED_COLUMNS)
-        .map(
-            f ->
-                String.format(
-                    Locale.ROOT,
-                    "%s %+.3f%s",
-                    features.get(f).name(),
-                    moved[f],
-                    features.get(f).categorical()
-                        ? ""
-                        : " against " + Word.of(features.get(f).middle())))
-        .collect(Collectors.joining("; "));
-  }
-
-  private void answerTexts(AskedModel asked, Table table) throws IOException {
-    table.decisions().warnings().forEach(this::warn);
-    try (TextTokenizer tokenizer = asked.openTokenizer();
-        TextAnswers answers = new TextAnswers(asked, tokenizer, table, text)) {
-      write(table, answers::of);
-      warnOf(answers.vocabulary);
+  private <I> void writeTexts(
+      TableStream table,
+      List<Integer> columns,
+      TextPredictor<I> predictor,
+      Function<AnnotatedText, I> input)
+      throws IOException {
+    try (predictor) {
+      VocabularyFit vocabulary = new VocabularyFit(predictor.tokenizer());
+      write(
+          table.first().names(),
+          table.first().decisions().decimalComma(),
+          csv -> {
+            Parts<Line<I>> parts =
+                partsInto(csv, predictor::predictAll, "answering row", table.rows());
+            shown.at("answering row", 0, table.rows());
+            table.forEachPart(
+                Parts.MAX_ROWS,
+                (part, all) -> {
+                  for (String[] cells : all) {
+                    AnnotatedText joined =
+                        AnnotatedText.ofColumns(
+                            columns.stream().map(at -> cells[at]).toList(), null, Markup.NONE);
+                    vocabulary.add(joined.text());
+                    parts.add(
+                        new Line<>(List.of(cells), input.apply(joined)), joined.text().length());
+                  }
+                });
+            parts.finish();
+          });
+      warnOf(vocabulary);
     }
   }
 
@@ -335,33 +385,29 @@ final class PredictCommand extends Verb {
               "warning: the entities are JSON Lines, whatever the name of --out says: let it end in .jsonl");
     }
     DataSource source = tables.texts(data, text, null);
-    try (TextTokenizer tokenizer = asked.openTokenizer();
-        TextTagger tagger =
-            new TextTagger(
-                asked.description().textConfig(),
-                asked.weights().get(),
-                tokenizer,
-                new TagSet(classes))) {
-      EntityAnswers answers = new EntityAnswers(asked, tagger);
-      VocabularyFit vocabulary = new VocabularyFit(tokenizer);
+    try (EntityPredictor predictor = new EntityPredictor(asked)) {
+      EntityAnswers answers = new EntityAnswers(asked, predictor);
+      VocabularyFit vocabulary = new VocabularyFit(predictor.tokenizer());
       NewOutput.text(
           out,
           out(),
           writer -> {
+            Parts<TextRows.Row> parts =
+                new Parts<>(
+                    part -> {
+                      answers.write(part, writer);
+                      if (out != null) {
+                        LiveLine.show("tagging text " + answers.texts());
+                      }
+                    });
             TextRows.read(
                 source,
                 this::warn,
                 (file, line, row) -> {
-                  try {
-                    vocabulary.add(row.text().text());
-                    writer.write(answers.line(row));
-                  } catch (IOException e) {
-                    throw unwritable(e);
-                  }
-                  if (out != null) {
-                    LiveLine.show("tagging text " + answers.texts());
-                  }
+                  vocabulary.add(row.text().text());
+                  parts.add(row, row.text().text().length());
                 });
+            parts.finish();
             Usage.require(answers.texts() > 0, data + " holds no text: name another --data");
           });
       LiveLine.finish();
@@ -370,129 +416,29 @@ final class PredictCommand extends Verb {
     }
   }
 
-  private static UserErrorException unwritable(IOException cause) {
-    return UserErrorException.failed(
-        "the answers cannot be written ("
-            + OneLine.of(cause)
-            + "): make room, or name another --out",
-        cause);
+  private void warnOf(VocabularyFit vocabulary) {
+    vocabulary.warning().ifPresent(warning -> err().println("warning: " + warning));
   }
 
-  /** Reads the file once more: a table keeps neither long texts nor the names of its rows. */
-  private void write(Table table, Function<String[], Answer> answers) throws IOException {
-    Consumer<Boolean> unchanged =
-        same ->
-            Usage.require(
-                same, data + " has changed while it was read: try again; a query needs ORDER BY");
-    write(
-        table.names(),
-        table.decisions().decimalComma(),
-        print -> {
-          Rows.ofTable(
-              table.source(),
-              DataLimits.standard(),
-              names ->
-                  (file, line, cells) -> {
-                    unchanged.accept(table.holds(rows, cells));
-                    print.accept(cells, answers.apply(cells));
-                    shown.at("answering row", rows, table.rows());
-                  });
-          unchanged.accept(rows == table.rows());
-        });
+  private void warn(DataProblem warning) {
+    err().println("warning: " + OneLine.of(warning.toString(), Integer.MAX_VALUE));
   }
 
-  private void write(
-      List<String> names, boolean comma, Consumer<BiConsumer<String[], Answer>> lines)
+  private void write(List<String> names, boolean decimalComma, Consumer<AnswerCsv> lines)
       throws IOException {
     LiveLine.show(shown);
-    point = comma ? ',' : '.';
-    List<String> heads = new ArrayList<>(names);
-    heads.add("prediction");
-    classes.forEach(name -> heads.add("probability of " + name));
-    if (explain) {
-      heads.add(classes.size() == 2 ? "towards " + classes.get(1) : "moved by");
-    }
-    heads.add("note");
     NewOutput.text(
         out,
         out(),
         writer -> {
-          CSVFormat csv =
-              CSVFormat.RFC4180
-                  .builder()
-                  .setRecordSeparator('\n')
-                  .setDelimiter(point == ',' ? ';' : ',')
-                  .get();
-          csv.printRecord(writer, printable(heads.stream()));
-          lines.accept(
-              (cells, answer) -> {
-                try {
-                  csv.printRecord(
-                      writer, printable(Stream.concat(Stream.of(cells), said(answer).stream())));
-                  rows++;
-                } catch (IOException e) {
-                  throw unwritable(e);
-                }
-              });
+          AnswerCsv csv =
+              new AnswerCsv(
+                  writer,
+                  new AnswerCsv.Style(classes, ofAnalysis, explain, out == null, decimalComma),
+                  names);
+          lines.accept(csv);
+          rows = csv.rows();
+          unanswered = csv.unanswered();
         });
-  }
-
-  /** Neither a terminal nor a spreadsheet must obey a cell. Numbers stay as they came. */
-  private Object[] printable(Stream<String> cells) {
-    return cells
-        .map(cell -> out == null ? OneLine.ofEach(cell) : cell)
-        .map(cell -> Numeral.of(cell).isNumber() ? cell : CsvCells.text(cell))
-        .toArray();
-  }
-
-  private List<String> said(Answer answer) {
-    double[] values = answer.values();
-    List<String> cells = new ArrayList<>();
-    if (values.length == 0
-        || !Arrays.stream(values).allMatch(value -> Float.isFinite((float) value))) {
-      unanswered++;
-      cells.addAll(Collections.nCopies(1 + classes.size(), ""));
-    } else if (classes.isEmpty()) {
-      cells.add(number(values[0]));
-    } else {
-      cells.add(chosen(values));
-      Arrays.stream(values).forEach(value -> cells.add(number(value)));
-    }
-    if (explain) {
-      cells.add(answer.explanation());
-    }
-    cells.add(answer.note());
-    return cells;
-  }
-
-  private String number(double value) {
-    return (ofAnalysis
-            ? AnalysisAnswers.text(value)
-            : classes.isEmpty() ? Word.of(value) : probability(value))
-        .replace('.', point);
-  }
-
-  private String chosen(double[] probabilities) {
-    if (multiLabel) {
-      return LabelCells.join(
-          IntStream.range(0, probabilities.length)
-              .filter(c -> probabilities[c] > threshold)
-              .mapToObj(classes::get)
-              .toList());
-    }
-    return classes.get(
-        threshold == null
-            ? AnswerSums.mostProbable(probabilities)
-            : probabilities[1] > threshold ? 1 : 0);
-  }
-
-  /**
-   * Four decimals; near 0 and 1 up to twelve, or the rows of a rare outcome could not be ranked.
-   */
-  static String probability(double value) {
-    double decimals = 2 - Math.floor(Math.log10(Math.min(value, 1 - value)));
-    return BigDecimal.valueOf(value)
-        .setScale((int) Math.max(4, Math.min(12, decimals)), RoundingMode.HALF_UP)
-        .toPlainString();
   }
 }

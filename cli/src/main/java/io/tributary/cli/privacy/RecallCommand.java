@@ -8,12 +8,12 @@ import io.tributary.cli.Verb;
 import io.tributary.cli.evaluate.ModelOrigin;
 import io.tributary.cli.model.ModelPath;
 import io.tributary.cli.options.TableOptions;
-import io.tributary.cli.predict.AskedModel;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.SiteConfig;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.internal.terms.SiteDatasets;
+import io.tributary.client.predict.internal.kinds.AskedModel;
 import io.tributary.client.recall.Recall;
 import io.tributary.client.recall.RecallReport;
 import io.tributary.client.recall.RecallTexts;
@@ -170,9 +170,7 @@ final class RecallCommand extends Verb {
   }
 
   private static RecallReport onThisMachine(Function<TrainingEngine, RecallReport> test) {
-    try (TrainingEngine engine =
-        new TrainingEngine(
-            ThreadsVariable.read().orElse(Runtime.getRuntime().availableProcessors()), 1)) {
+    try (TrainingEngine engine = new TrainingEngine(ThreadsVariable.orAllCores(), 1)) {
       return test.apply(engine);
     }
   }

@@ -148,12 +148,7 @@ public final class PageWorker {
     }
     Order.Try trial = (Order.Try) order;
     progress.accept("Loading the model…");
-    return switch (trial.kind()) {
-      case CHAT, CONTINUATION -> Generations.of(trial, progress);
-      case IMAGE -> Predictions.image(trial, directory);
-      case ENTITIES -> Predictions.entities(trial, directory);
-      default -> Predictions.row(trial, directory);
-    };
+    return Predictions.of(trial, progress);
   }
 
   private static String resolve(Order.Resolve order, Consumer<String> progress) {

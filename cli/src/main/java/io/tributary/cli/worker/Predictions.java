@@ -1,134 +1,99 @@
 package io.tributary.cli.worker;
 
+import io.tributary.client.data.cells.LabelCells;
+import io.tributary.client.predict.Prediction;
+import io.tributary.client.predict.Predictor;
+import io.tributary.client.predict.TextPair;
+import io.tributary.client.predict.TrainedModel;
+import io.tributary.client.predict.internal.kinds.AskedModel;
+import io.tributary.client.predict.internal.kinds.GenerationPredictor;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.model.ModelDirectory;
-import io.tributary.common.model.TableConfig;
-import io.tributary.common.store.Json;
+import io.tributary.common.config.Word;
 import io.tributary.coordinator.workbench.Order;
 import io.tributary.coordinator.workbench.Trial;
-import java.io.File;
-import java.io.IOException;
-import java.io.Writer;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
-import java.util.stream.IntStream;
-import org.apache.commons.csv.CSVFormat;
-import org.apache.commons.csv.CSVParser;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
 
-/**
- * Answers one row, text or image by {@code tributary predict}, so that page and command always
- * agree.
- */
+/** Answers one row, text or image that somebody tries on the page. */
 final class Predictions {
   private static final int MOST_CLASSES = 10;
-  private static final String PROBABILITY = "probability of ";
-
-  /** One row is too little to detect a layout from. */
-  private static final List<String> LAYOUT =
-      List.of(
-          "--delimiter=,",
-          "--header-line=1",
-          "--footer-rows=0",
-          "--quotes=true",
-          "--decimal-point",
-          "--encoding=utf-8");
 
   private Predictions() {}
 
-  static TrialAnswer row(Order.Try order, Path directory) throws IOException {
-    Path input = directory.resolve("input.csv");
-    try (Writer out = Files.newBufferedWriter(input)) {
-      CSVFormat.RFC4180.printRecord(out, order.values().keySet().toArray());
-      CSVFormat.RFC4180.printRecord(out, order.values().values().toArray());
+  /** A language model's progress is its text so far. */
+  static TrialAnswer of(Order.Try order, Consumer<String> progress) {
+    if (order.kind() == Trial.Kind.CHAT || order.kind() == Trial.Kind.CONTINUATION) {
+      return shown(generate(order, progress));
     }
-    List<String> options = new ArrayList<>(LAYOUT);
-    if (order.kind() == Trial.Kind.TEXT) {
-      options.add("--text=" + String.join(",", order.values().keySet()));
-    }
-    return firstAnswer(predict(order, input, options), order.values().size());
+    TrainedModel model = TrainedModel.open(Path.of(order.models()));
+    List<String> values = List.copyOf(order.values().values());
+    return switch (order.kind()) {
+      case ROW -> answer(model.rowPredictor(Prediction.class), order.values());
+      case IMAGE ->
+          answer(model.imagePredictor(Prediction.class), Base64.getDecoder().decode(values.get(0)));
+      default ->
+          values.size() == 2
+              ? answer(
+                  model.pairPredictor(Prediction.class), new TextPair(values.get(0), values.get(1)))
+              : answer(model.textPredictor(Prediction.class), values.get(0));
+    };
   }
 
-  static TrialAnswer image(Order.Try order, Path directory) throws IOException {
-    Path input =
-        Files.write(
-            directory.resolve("upload"),
-            Base64.getDecoder().decode(order.values().get(Trial.IMAGE)));
-    try {
-      TableConfig network = new ModelDirectory(Path.of(order.models())).description().table();
-      List<String> options =
-          network == null
-              ? List.of()
-              : List.of("--resize=" + network.image().width() + "x" + network.image().height());
-      return firstAnswer(
-          predict(order, input, options).replace(directory + File.separator, "The "), 2);
-    } finally {
-      Files.delete(input);
+  private static <I> TrialAnswer answer(Predictor<I, Prediction> predictor, I input) {
+    try (predictor) {
+      return shown(predictor.predict(input));
     }
   }
 
-  private static TrialAnswer firstAnswer(String csv, int inputColumns) throws IOException {
-    try (CSVParser answers = CSVParser.parse(csv, CSVFormat.RFC4180)) {
-      List<List<String>> lines =
-          answers.stream().map(line -> line.stream().skip(inputColumns).toList()).toList();
-      TrialAnswer first = answer(lines.get(0), lines.get(1));
-      return lines.size() == 2
-          ? first
-          : new TrialAnswer(
-              first.text(),
-              first.scores(),
-              "This is the first of " + (lines.size() - 1) + " frames.");
+  private static Prediction generate(Order.Try order, Consumer<String> progress) {
+    StringBuilder written = new StringBuilder();
+    try (var predictor =
+        new GenerationPredictor(
+            AskedModel.at(Path.of(order.models())), order.kind() == Trial.Kind.CHAT)) {
+      order.history().forEach(turn -> predictor.remember(turn.question(), turn.answer()));
+      return predictor.generate(
+          Objects.requireNonNull(order.values().get(Trial.TEXT)),
+          piece -> progress.accept(written.append(piece).toString()));
     }
   }
 
-  /** The cells are the prediction, each class's probability, and a note. */
-  private static TrialAnswer answer(List<String> heads, List<String> cells) {
-    int last = cells.size() - 1;
-    if (cells.subList(0, last).stream().allMatch(String::isEmpty)) {
-      throw UserErrorException.usage("the model has no answer to these values. " + cells.get(last));
+  private static TrialAnswer shown(Prediction prediction) {
+    String note = prediction.note();
+    if (prediction instanceof Prediction.Classification one) {
+      return new TrialAnswer(one.label(), likeliest(one.probabilities()), note);
+    } else if (prediction instanceof Prediction.MultiLabel several) {
+      return new TrialAnswer(
+          several.labels().isEmpty() ? "no label" : LabelCells.join(several.labels()),
+          likeliest(several.probabilities()),
+          note);
+    } else if (prediction instanceof Prediction.Regression number) {
+      return new TrialAnswer(Word.of(number.value()), List.of(), note);
+    } else if (prediction instanceof Prediction.Generation generated) {
+      return new TrialAnswer(generated.text(), List.of(), note);
+    } else if (prediction instanceof Prediction.Entities all) {
+      List<TrialAnswer.Score> found =
+          all.entities().stream()
+              .map(
+                  each ->
+                      new TrialAnswer.Score(
+                          each.text() + " (" + each.label() + ")", each.probability()))
+              .toList();
+      return new TrialAnswer(
+          found.size() + (found.size() == 1 ? " entity" : " entities"), found, note);
     }
-    List<TrialAnswer.Score> scores =
-        IntStream.range(1, last)
-            .mapToObj(
-                at ->
-                    new TrialAnswer.Score(
-                        heads.get(at).substring(PROBABILITY.length()),
-                        Double.parseDouble(cells.get(at))))
-            .sorted(Comparator.comparingDouble(TrialAnswer.Score::probability).reversed())
-            .limit(MOST_CLASSES)
-            .toList();
-    return new TrialAnswer(
-        cells.get(0).isEmpty() ? "no label" : cells.get(0), scores, cells.get(last));
+    throw UserErrorException.usage("the model has no answer: " + note);
   }
 
-  static TrialAnswer entities(Order.Try order, Path directory) throws IOException {
-    Path input =
-        Files.writeString(directory.resolve("input.jsonl"), Json.of(order.values()) + "\n");
-    List<TrialAnswer.Score> found =
-        Json.MAPPER
-            .readTree(predict(order, input, List.of()))
-            .path("prediction")
-            .valueStream()
-            .map(
-                entity ->
-                    new TrialAnswer.Score(
-                        entity.path("text").asText() + " (" + entity.path("label").asText() + ")",
-                        entity.path("score").asDouble()))
-            .toList();
-    return new TrialAnswer(found.size() + (found.size() == 1 ? " entity" : " entities"), found, "");
-  }
-
-  private static String predict(Order.Try order, Path input, List<String> options)
-      throws IOException {
-    Path output = input.resolveSibling("answers");
-    List<String> words =
-        new ArrayList<>(
-            List.of("predict", "--model=" + order.models(), "--data=" + input, "--out=" + output));
-    words.addAll(options);
-    Commands.run(words);
-    return Files.readString(output);
+  private static List<TrialAnswer.Score> likeliest(Map<String, Double> probabilities) {
+    return probabilities.entrySet().stream()
+        .map(each -> new TrialAnswer.Score(each.getKey(), each.getValue()))
+        .sorted(Comparator.comparingDouble(TrialAnswer.Score::probability).reversed())
+        .limit(MOST_CLASSES)
+        .toList();
   }
 }

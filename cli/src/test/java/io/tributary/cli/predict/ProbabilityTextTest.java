@@ -15,6 +15,6 @@ class ProbabilityTextTest {
     "0, 0.000000000000"
   })
   void aRareOutcomeKeepsThreeDigits(double value, String written) {
-    assertThat(PredictCommand.probability(value)).isEqualTo(written);
+    assertThat(AnswerCsv.probability(value)).isEqualTo(written);
   }
 }

@@ -6,6 +6,7 @@ import io.tributary.client.data.internal.images.IdxFiles;
 import io.tributary.client.data.internal.images.ImageCheck;
 import io.tributary.client.data.internal.images.ImageListing;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.model.ImageSize;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -78,5 +79,12 @@ public final class Pictures {
     }
     ImageCheck.requireNone(broken);
     ImageCheck.warnOfFrames(multiFrame, source);
+  }
+
+  /** Decodes the frames of an image file's content, and resizes them. */
+  public static List<Picture> decode(byte[] file, ImageSize size) throws IOException {
+    List<Picture> frames = new ArrayList<>();
+    Images.decode(file, (pixels, frame) -> frames.add(Picture.of(pixels, size)));
+    return frames;
   }
 }

@@ -16,6 +16,7 @@ import io.tributary.client.data.internal.tables.ColumnCells;
 import io.tributary.client.data.internal.tables.ColumnEntries;
 import io.tributary.client.data.internal.tables.NumberStyles;
 import io.tributary.client.data.internal.tables.TableFiles;
+import io.tributary.common.config.Checks;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
@@ -128,6 +129,8 @@ public final class Table {
   private CellStore store; // the columns, and the line
   private TablePictures pictures; // null without images; with them, the only column is the label
   private int rows;
+  private long maxCells = Long.MAX_VALUE; // later rows are only surveyed
+  private long rowsNotKept;
   private boolean exact; // then the remainder of each number follows the line
   private Table exactCopy; // guarded by this
 
@@ -156,6 +159,11 @@ public final class Table {
 
   /** Reads a table, and if it is exact keeps its numbers as doubles, in twice the memory. */
   public static Table read(DataSource source, DataLimits limits, boolean exact) {
+    return read(source, limits, exact, Long.MAX_VALUE);
+  }
+
+  /** Surveys all rows, and keeps the first ones, up to so many cells. */
+  static Table read(DataSource source, DataLimits limits, boolean exact, long maxCells) {
     if (SourceKeys.holdsImages(source)) {
       return ofImages(source, limits, null);
     }
@@ -165,12 +173,41 @@ public final class Table {
             limits,
             empty -> {
               empty.exact = exact;
+              empty.maxCells = maxCells;
               return empty::begin;
             });
     if (table.rows == 0) {
       throw DataErrors.failed(source.path() + " has no rows below its header: give some", null);
     }
     return table;
+  }
+
+  /** Makes a table of rows in memory, whose numbers have a decimal point. */
+  public static Table of(List<String> names, List<String[]> rows) {
+    DataSource source =
+        DataSource.builder().path("rows").format(DataFormat.CSV).decimalComma(false).build();
+    Table table = new Table(source, DataLimits.standard(), Pass.BY_CELL, null).exactWith(names);
+    for (String[] cells : rows) {
+      Checks.range("the number of cells in a row", cells.length, names.size(), names.size());
+      table.add(Path.of(source.path()), table.rows + 1L, cells);
+    }
+    return table;
+  }
+
+  /** An empty table that reads cells as this one does. */
+  Table emptyPart() {
+    return new Table(source, limits, pass == Pass.SURVEY ? Pass.BY_CELL : pass, styles)
+        .exactWith(header);
+  }
+
+  private Table exactWith(List<String> names) {
+    exact = true;
+    makeColumns(names, Long.MAX_VALUE);
+    return this;
+  }
+
+  long rowsNotKept() {
+    return rowsNotKept;
   }
 
   private static Table surveyed(
@@ -403,6 +440,10 @@ public final class Table {
   }
 
   private void add(Path file, long line, String[] cells) {
+    add(file, line, cells, reader);
+  }
+
+  void add(Path file, long line, String[] cells, TableFiles from) {
     if (rows == limits.maxTableRows()) {
       throw DataErrors.failed(
           "%s has more than the %s rows that a heap of %s bytes can list: raise -Xmx by TRIBUTARY_JAVA_OPTS"
@@ -414,10 +455,14 @@ public final class Table {
     }
     int[] row = new int[rowWidth()];
     for (int c = 0; c < cells.length; c++) {
-      row[c] = cellsOf(c).add(Words.strip(cells[c]), reader.storesNumber(c), line);
+      row[c] = cellsOf(c).add(Words.strip(cells[c]), from.storesNumber(c), line);
       if (exact) {
         row[cells.length + 1 + c] = cellsOf(c).lastRemainder();
       }
+    }
+    if ((long) rows * cells.length >= maxCells) {
+      rowsNotKept++;
+      return;
     }
     row[cells.length] = (int) line;
     store.add(row);

@@ -53,28 +53,35 @@ public final class TableColumns {
    */
   public static List<double[]> toPredict(
       Table table, List<AnalysisRules.Variable> inputs, Consumer<DataProblem> warnings) {
-    return toPredict(table, inputs, warnings, (note, row) -> {});
+    return finiteColumns(
+        readAll(table, inputs).answerable(false, TableReading.AS_MISSING, warnings), table);
   }
 
-  /** The same with a note on each cell that is no number, or none of its category's values. */
-  public static List<double[]> toPredict(
-      Table table,
-      List<AnalysisRules.Variable> inputs,
-      Consumer<DataProblem> warnings,
-      ObjIntConsumer<String> notes) {
-    Table exact = table.exact();
-    int[] all = IntStream.range(0, exact.rows()).toArray();
-    TableReading read =
-        new TableReading(
-                exact,
-                IntStream.of(all),
-                inputs.stream().map(AnalysisRules.Variable::feature).toList(),
-                null)
-            .answerable(false, TableReading.AS_MISSING, warnings);
-    for (int row : all) {
-      read.notesOnUnknown(row, TableReading.AS_MISSING).forEach(note -> notes.accept(note, row));
-    }
-    List<double[]> columns = read.exactColumns(all);
+  /**
+   * The same for a table that is known to have the columns. It refuses nothing, and gives a note on
+   * each cell that is no number, or none of its category's values.
+   */
+  public static List<double[]> withNotes(
+      Table table, List<AnalysisRules.Variable> inputs, ObjIntConsumer<String> notes) {
+    TableReading read = readAll(table, inputs);
+    IntStream.range(0, table.rows())
+        .forEach(
+            row ->
+                read.notesOnUnknown(row, TableReading.AS_MISSING)
+                    .forEach(note -> notes.accept(note, row)));
+    return finiteColumns(read, table);
+  }
+
+  private static TableReading readAll(Table table, List<AnalysisRules.Variable> inputs) {
+    return new TableReading(
+        table.exact(),
+        IntStream.range(0, table.exact().rows()),
+        inputs.stream().map(AnalysisRules.Variable::feature).toList(),
+        null);
+  }
+
+  private static List<double[]> finiteColumns(TableReading read, Table table) {
+    List<double[]> columns = read.exactColumns(IntStream.range(0, table.exact().rows()).toArray());
     for (double[] column : columns) {
       Arrays.setAll(column, row -> Double.isFinite(column[row]) ? column[row] : Double.NaN);
     }

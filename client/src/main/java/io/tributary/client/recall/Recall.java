@@ -103,7 +103,7 @@ public final class Recall {
 
   private List<BitSet> rightTokens(
       TrainingEngine engine, float[] weights, ScoringProgress progress) {
-    TextScorer scorer = engine.use(texts.model).scorer(weights);
+    TextScorer scorer = engine.use(texts.model).scorer(weights, 1);
     List<BitSet> right = new ArrayList<>();
     for (int i = 0; i < pieces.size(); i++) {
       progress.at("continuing text", i, pieces.size());

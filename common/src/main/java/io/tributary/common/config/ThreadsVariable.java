@@ -17,4 +17,9 @@ public final class ThreadsVariable {
     }
     return stated.isEmpty() ? OptionalInt.empty() : OptionalInt.of(Integer.parseInt(stated));
   }
+
+  /** Its value, or else the number of cores. */
+  public static int orAllCores() {
+    return read().orElse(Runtime.getRuntime().availableProcessors());
+  }
 }

@@ -1,5 +1,7 @@
 package io.tributary.common.runtime;
 
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ThreadFactory;
 
 /** Threads that do not keep the process alive: work that hangs must not stop it from ending. */
@@ -20,5 +22,17 @@ public final class Daemons {
     Thread thread = named(name).newThread(work);
     thread.start();
     return thread;
+  }
+
+  /** Waits for another thread's work, and throws what that threw. */
+  public static <T> T resultOf(CompletableFuture<T> work) {
+    try {
+      return work.join();
+    } catch (CompletionException e) {
+      if (e.getCause() instanceof Error error) {
+        throw error;
+      }
+      throw e.getCause() instanceof RuntimeException own ? own : e;
+    }
   }
 }

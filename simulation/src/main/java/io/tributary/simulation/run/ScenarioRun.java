@@ -315,7 +315,7 @@ public final class ScenarioRun {
     if (result.isCompleted() && options.job().evaluatesOnTest()) {
       onTest = new RunOutcome.OnTest(result.finalLoss(), result.scores());
     } else if (result.isCompleted() && test != null) {
-      onTest = onTest(options.job(), model, test);
+      onTest = onTest(options.job(), model, test, options.workers());
     } else if (result.isCompleted() && ofTrees != null) {
       TreesTestSet.Result tested =
           ofTrees.evaluate(AnalysisState.in(model).flatMap(AnalysisState::model).orElseThrow());
@@ -336,8 +336,9 @@ public final class ScenarioRun {
         validation != null && result.isCompleted() ? validation.run(model) : null);
   }
 
-  private RunOutcome.OnTest onTest(JobSpec job, ModelDirectory model, TestSet test) {
+  private RunOutcome.OnTest onTest(JobSpec job, ModelDirectory model, TestSet test, int workers) {
     try (TrainingEngine engine = new TrainingEngine(scenario.threads, 1)) {
+      engine.borrowIdleCores(() -> Math.max(1, workers));
       float[] weights = model.weights(model.description());
       RoundRecord.HeldOut tested =
           test.evaluate(

@@ -31,7 +31,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -56,11 +55,11 @@ public record TestSet(ScoringSet records, Path path) {
       float[] weights,
       Optional<Double> threshold,
       ScoringProgress progress) {
-    return summed(
-        job,
-        threshold,
-        List.of(records.evaluate(engine, weights, progress)),
-        () -> records.score(engine, weights, progress));
+    if (records instanceof ScoringSet.OfSequences sequences) {
+      var both = sequences.evaluateAndScore(engine, weights, progress);
+      return summed(job, threshold, List.of(both.sums()), both.scored());
+    }
+    return summed(job, threshold, List.of(records.evaluate(engine, weights, progress)), null);
   }
 
   /** Evaluates a round's model. The number of workers changes no bit. */
@@ -72,17 +71,15 @@ public record TestSet(ScoringSet records, Path path) {
       throw new UncheckedIOException(e);
     }
     ScoringProgress silent = ScoringProgress.SILENT;
+    if (rows().isEmpty()) {
+      return WorkerPool.resultOf(
+          workers.compute(0, engine -> evaluate(job, engine, weights, Optional.empty(), silent)));
+    }
     List<WorkerPool.Piece<Evaluation>> parts = new ArrayList<>();
-    for (ScoringSet piece : rows().map(TestSet::pieces).orElse(List.of(records))) {
+    for (ScoringSet piece : pieces(rows().orElseThrow())) {
       parts.add(workers.compute(parts.size(), engine -> piece.evaluate(engine, weights, silent)));
     }
-    return summed(
-        job,
-        Optional.empty(),
-        parts.stream().map(WorkerPool::resultOf).toList(),
-        () ->
-            WorkerPool.resultOf(
-                workers.compute(0, engine -> records.score(engine, weights, silent))));
+    return summed(job, Optional.empty(), parts.stream().map(WorkerPool::resultOf).toList(), null);
   }
 
   private static List<ScoringSet> pieces(ScoringSet.OfRows all) {
@@ -98,7 +95,7 @@ public record TestSet(ScoringSet records, Path path) {
       JobSpec job,
       Optional<Double> threshold,
       List<Evaluation> parts,
-      Supplier<ScoredRecords> byRecord) {
+      @Nullable ScoredRecords byRecord) {
     double loss = parts.stream().mapToDouble(Evaluation::totalLoss).reduce(0, Double::sum);
     long targets = parts.stream().mapToLong(Evaluation::targetCount).sum();
     if (!Double.isFinite(loss / targets)) {
@@ -112,10 +109,10 @@ public record TestSet(ScoringSet records, Path path) {
             : parts.stream().map(Evaluation::answers).reduce(AnswerSums.NONE, AnswerSums::plus);
     Scores scores = answers.scores(job, targets, threshold.orElse(null));
     if (scores != null
-        && head != null
+        && byRecord != null
         && (job.objective() == Objective.CLASSIFICATION
             || job.objective() == Objective.MULTI_LABEL)) {
-      scores = asEvaluated(scores, byRecord.get().at(threshold), job.data().classes());
+      scores = asEvaluated(scores, byRecord.at(threshold), job.data().classes());
     }
     return new RoundRecord.HeldOut(
         loss / targets, loss, targets, "on the test data", List.of(), scores, null);

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 
@@ -37,6 +38,7 @@ final class WorkerPool implements AutoCloseable {
 
   private final List<Thread> threads = new ArrayList<>();
   private final long maxHeldBytes;
+  private final AtomicInteger busy = new AtomicInteger();
   private final LongAdder trainingNanos = new LongAdder();
 
   // Guarded by this.
@@ -98,8 +100,11 @@ final class WorkerPool implements AutoCloseable {
   private void work(int threadsEach, Precision precision) {
     try (TrainingEngine engine = new TrainingEngine(threadsEach, 1, precision)) {
       ENGINE.set(engine);
+      engine.borrowIdleCores(() -> threads.size() / Math.max(1, busy.get()));
       for (Piece<?> piece = next(); piece != null; piece = next()) {
+        busy.incrementAndGet();
         piece.run();
+        busy.decrementAndGet();
       }
     }
   }

@@ -120,6 +120,9 @@ public interface Backend extends AutoCloseable {
   /** A row's loss is the mean over its logits; the targets are (rows, classes), row by row. */
   double logitLoss(LogitLoss loss, Tensor logits, float[] targets, float scale);
 
+  /** Scores logits (rows, classes) where they lie, and may overwrite them. */
+  void score(Tensor logits, int[] targets, TargetScores each);
+
   /** Empty where DP-SGD must compute one record at a time. */
   default Optional<RecordPacking> recordPacking() {
     return Optional.empty();

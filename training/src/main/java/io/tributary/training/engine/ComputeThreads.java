@@ -17,6 +17,9 @@ public final class ComputeThreads {
 
   private static volatile int count = 1;
 
+  /** Takes the place of the process's number, on the threads that have one. */
+  private static final ThreadLocal<Integer> OWN_COUNT = new ThreadLocal<>();
+
   /** Whether OpenMP may have more than one thread for some caller. */
   private static volatile boolean openMpSplits = !"1".equals(System.getenv("OMP_NUM_THREADS"));
 
@@ -72,7 +75,16 @@ public final class ComputeThreads {
     if (threads < 1) {
       throw new IllegalArgumentException("threads is " + threads + ": it must be at least 1");
     }
-    count = threads;
+    if (OWN_COUNT.get() == null) {
+      count = threads;
+    } else {
+      OWN_COUNT.set(threads);
+    }
+  }
+
+  /** Gives the calling thread its own number, so that a site in this process keeps its bits. */
+  public static void useOnThisThread(int threads) {
+    OWN_COUNT.set(threads);
   }
 
   /**
@@ -105,7 +117,8 @@ public final class ComputeThreads {
 
   /** The number in use. */
   public static int count() {
-    return count;
+    Integer own = OWN_COUNT.get();
+    return own == null ? count : own;
   }
 
   /** Splits a loop over single values, if they are many. */
@@ -127,7 +140,7 @@ public final class ComputeThreads {
    * so that the number of threads changes no bit.
    */
   public static void split(int from, int to, Stretch loop) {
-    int parts = Math.min(count, to - from);
+    int parts = Math.min(count(), to - from);
     if (parts <= 1) {
       loop.run(from, to);
       return;

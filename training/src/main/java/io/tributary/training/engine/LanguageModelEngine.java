@@ -51,6 +51,11 @@ public interface LanguageModelEngine extends AutoCloseable {
     }
   }
 
+  /** Opens a queue for many batches. Close it before the engine does anything else. */
+  default ForwardQueue forwardQueue() {
+    return ForwardQueue.direct(this);
+  }
+
   @Override
   void close();
 

@@ -16,8 +16,8 @@ import org.jspecify.annotations.NullMarked;
  * Computes a batch that has documents, on an engine that sees only their windows. A document's
  * logits are the mean of its windows', and so is the input of its last layer.
  *
- * <p>No pass holds more tokens than the batch could, or the windows of two documents. So memory is
- * bounded, and a document's result does not depend on another record.
+ * <p>No pass holds more tokens than the batch could. So memory is bounded. The windows of several
+ * documents share a pass.
  */
 @NullMarked
 public final class PooledWindows {
@@ -41,35 +41,37 @@ public final class PooledWindows {
   /** As {@link HeadEncoder#logits}. */
   public float[] logits() {
     float[] all = engine.logits(parameters, shortTexts).clone();
-    for (int slot = 0; slot < batch.slots(); slot++) {
-      if (batch.document(slot) != null) {
-        System.arraycopy(
-            logits(batch.document(slot)), 0, all, slot * head.classes(), head.classes());
-      }
+    int[] slots = documentSlots().toArray();
+    float[][] means = logits(slots);
+    for (int slot : slots) {
+      System.arraycopy(means[slot], 0, all, slot * head.classes(), head.classes());
     }
     return all;
   }
 
-  private float[] logits(Document document) {
-    return mean(
-        document,
+  private float[][] logits(int... slots) {
+    return means(
+        slots,
         head.classes(),
         add -> engine.logitsAtTargets(parameters, windows, (logits, slot) -> add.accept(logits)));
+  }
+
+  private IntStream documentSlots() {
+    return IntStream.range(0, batch.slots()).filter(slot -> batch.document(slot) != null);
   }
 
   /** As {@link HeadEncoder#vectors}. */
   public List<float[]> vectors(int width) {
     Iterator<float[]> ofShortTexts = engine.vectors(parameters, shortTexts, width).iterator();
+    float[][] means =
+        means(
+            documentSlots().toArray(),
+            width,
+            add -> engine.vectors(parameters, windows, width).forEach(add));
     List<float[]> all = new ArrayList<>();
     for (int slot = 0; slot < batch.slots(); slot++) {
       if (batch.target(slot) != TokenBatch.NO_TARGET && batch.present(slot * batch.length())) {
-        all.add(
-            batch.document(slot) == null
-                ? ofShortTexts.next()
-                : mean(
-                    batch.document(slot),
-                    width,
-                    add -> engine.vectors(parameters, windows, width).forEach(add)));
+        all.add(batch.document(slot) == null ? ofShortTexts.next() : means[slot]);
       }
     }
     return all;
@@ -86,10 +88,10 @@ public final class PooledWindows {
     for (int slot = 0; slot < batch.slots(); slot++) {
       Document document = batch.document(slot);
       if (document != null && batch.target(slot) != TokenBatch.NO_TARGET) {
-        float[] logits = logits(document);
+        float[] logits = logits(slot)[slot];
         loss += turnIntoGradient(logits, slot, 1.0 / document.windows()) / batch.targetCount();
         inPasses(
-            document,
+            new int[] {slot},
             sequence -> windows.setLogitGradient(sequence, logits),
             () -> addGradient(windows, part, gradient));
       }
@@ -136,30 +138,46 @@ public final class PooledWindows {
     return loss;
   }
 
-  /** Returns the mean of the vectors that the passes give, one for each window. */
-  private float[] mean(Document document, int width, Consumer<Consumer<float[]>> pass) {
-    double[] sum = new double[width];
+  /** Returns by slot the mean of the vectors that the passes give, one for each window. */
+  private float[][] means(int[] slots, int width, Consumer<Consumer<float[]>> pass) {
+    double[][] sums = new double[batch.slots()][width];
+    var owners =
+        IntStream.of(slots)
+            .flatMap(slot -> IntStream.range(0, batch.document(slot).windows()).map(any -> slot))
+            .iterator();
     inPasses(
-        document,
+        slots,
         sequence -> windows.setLabel(sequence, 0),
-        () -> pass.accept(vector -> Arrays.setAll(sum, i -> sum[i] + vector[i])));
-    float[] mean = new float[width];
-    for (int i = 0; i < width; i++) {
-      mean[i] = (float) (sum[i] / document.windows());
+        () ->
+            pass.accept(
+                vector -> {
+                  double[] sum = sums[owners.nextInt()];
+                  Arrays.setAll(sum, i -> sum[i] + vector[i]);
+                }));
+    float[][] means = new float[batch.slots()][width];
+    for (int slot : slots) {
+      for (int i = 0; i < width; i++) {
+        means[slot][i] = (float) (sums[slot][i] / batch.document(slot).windows());
+      }
     }
-    return mean;
+    return means;
   }
 
-  private void inPasses(Document document, IntConsumer setTarget, Runnable pass) {
-    for (int next = 0; next < document.windows(); ) {
-      windows.clear();
-      for (int sequence = 0;
-          sequence < windows.sequences() && next < document.windows();
-          sequence++) {
-        document.fill(next++, windows, sequence);
-        setTarget.accept(sequence);
+  private void inPasses(int[] slots, IntConsumer setTarget, Runnable pass) {
+    int filled = 0;
+    windows.clear();
+    for (int slot : slots) {
+      Document document = batch.document(slot);
+      for (int next = 0; next < document.windows(); next++) {
+        if (filled == windows.sequences()) {
+          pass.run();
+          windows.clear();
+          filled = 0;
+        }
+        document.fill(next, windows, filled);
+        setTarget.accept(filled++);
       }
-      pass.run();
     }
+    pass.run();
   }
 }

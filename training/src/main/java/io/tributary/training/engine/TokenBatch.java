@@ -343,6 +343,22 @@ public final class TokenBatch {
     return targets.length;
   }
 
+  /** Number of input tokens, with all those of its documents. */
+  public long tokenCount() {
+    long count = 0;
+    for (int sequence = 0; sequence < sequences; sequence++) {
+      Document text = documents[sequence];
+      if (text != null) {
+        count +=
+            text.count() + (long) text.windows() * (text.prefix().length + text.suffix().length);
+      }
+      for (int i = 0; text == null && i < length && present[sequence * length + i]; i++) {
+        count++;
+      }
+    }
+    return count;
+  }
+
   /** Number of slots that have a target. */
   public int targetCount() {
     int count = 0;

@@ -15,7 +15,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Supplier;
@@ -53,7 +52,7 @@ public final class EncodedRecords implements TextTokens {
    */
   public EncodedRecords(String identity, Iterator<Input> inputs, long totalBytes) {
     this.identity = identity;
-    int threads = ThreadsVariable.read().orElse(Runtime.getRuntime().availableProcessors());
+    int threads = ThreadsVariable.orAllCores();
     ExecutorService pool = Executors.newFixedThreadPool(threads, Daemons.named("tokenizer"));
     Deque<Block> open = new ArrayDeque<>();
     try (LongWork progress = LongWork.begin("tokenizing", totalBytes)) {
@@ -63,7 +62,7 @@ public final class EncodedRecords implements TextTokens {
             && open.stream().mapToLong(Block::chars).sum() < MAX_CHARS_AT_ONCE) {
           open.add(begin(block++, inputs, pool));
         } else {
-          append(result(open.getFirst()));
+          append(Daemons.resultOf(open.getFirst().encoded()));
           progress.advance(open.removeFirst().chars());
           save();
         }
@@ -102,17 +101,6 @@ public final class EncodedRecords implements TextTokens {
     ByteBuffer bytes = ByteBuffer.allocate(all.length * Integer.BYTES);
     bytes.asIntBuffer().put(all);
     return bytes;
-  }
-
-  private static ByteBuffer result(Block block) {
-    try {
-      return block.encoded().join();
-    } catch (CompletionException e) {
-      if (e.getCause() instanceof Error error) {
-        throw error;
-      }
-      throw e.getCause() instanceof RuntimeException own ? own : e;
-    }
   }
 
   private void append(ByteBuffer block) {

@@ -10,7 +10,9 @@ import io.tributary.training.backend.Tensor;
 import io.tributary.training.backend.cpu.CpuBackend;
 import io.tributary.training.backend.nd4j.Nd4jBackend;
 import io.tributary.training.engine.ComputeThreads;
+import io.tributary.training.engine.ForwardQueue;
 import io.tributary.training.engine.HeadEncoder;
+import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.PooledWindows;
 import io.tributary.training.engine.Precision;
 import io.tributary.training.engine.TokenBatch;
@@ -22,6 +24,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
+import java.util.function.IntSupplier;
 import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -39,7 +42,10 @@ public final class FineTuningEngine implements HeadEncoder {
   private final Backbone backbone;
   private final HeadInputs inputs;
   private final Head head;
+  private final Replicas replicas = new Replicas(this::openReplica);
   private KeptActivations kept;
+  private IntSupplier coreFactor = () -> 1;
+  private int replicasThatFit; // 0 until the first queue
 
   /** Opens an engine on this process's back end, and loads the base unless another one has. */
   public FineTuningEngine(TransformerConfig config) {
@@ -82,6 +88,41 @@ public final class FineTuningEngine implements HeadEncoder {
       case ND4J ->
           GpuMemory.explained(config, () -> new Nd4jBackend(config, /* trains= */ true, precision));
     };
+  }
+
+  private LanguageModelEngine openReplica() {
+    return new FineTuningEngine(
+        space.config, ((CpuBackend) space.backend).replica(), KeptActivations.NONE);
+  }
+
+  /** Lets forward passes use so many times the engine's threads, which changes no bit. */
+  public void borrowIdleCores(IntSupplier factor) {
+    coreFactor = factor;
+  }
+
+  @Override
+  public ForwardQueue forwardQueue() {
+    int max = space.sizes.maxReplicas();
+    if (max == 1) {
+      return ForwardQueue.direct(this);
+    }
+    if (replicasThatFit == 0) {
+      replicasThatFit =
+          Math.min(
+              max,
+              MemoryNeed.toAnswer(
+                      space.config, StoredTypes.of(space.config), MemoryNeed.Engine.DL4J)
+                  .enginesThatFit());
+    }
+    int threads = ComputeThreads.count();
+    int each = (threads - 1) / max + 1;
+    return replicas.queue(
+        this, each, () -> Math.min(replicasThatFit, coreFactor.getAsInt() * threads / each));
+  }
+
+  /** The most tokens that one pass computes. */
+  public int microBatchTokens() {
+    return space.sizes.microBatchRows();
   }
 
   /** Where and in which type ND4J multiplies; empty on the CPU's own back end. */
@@ -129,6 +170,7 @@ public final class FineTuningEngine implements HeadEncoder {
   }
 
   private double step(float[] parameters, TokenBatch batch, float[] gradient) {
+    replicas.close(); // training needs their memory
     space.load(parameters, kept);
     space.parameters.startGradient(gradient);
     int targets = Math.max(1, batch.targetCount());
@@ -191,11 +233,6 @@ public final class FineTuningEngine implements HeadEncoder {
     }
   }
 
-  /** Whether {@link #score} is available, which spares the download of a vocabulary's logits. */
-  public boolean scoresOnDevice() {
-    return space.backend instanceof Nd4jBackend;
-  }
-
   /** Scores each slot that has a target, and gives the slot in place of a row. */
   public void score(float[] parameters, TokenBatch batch, TargetScores each) {
     inSlices(
@@ -203,11 +240,10 @@ public final class FineTuningEngine implements HeadEncoder {
         batch,
         true,
         (logits, slots) ->
-            ((Nd4jBackend) space.backend)
-                .score(
-                    logits,
-                    IntStream.of(slots).map(batch::target).toArray(),
-                    (row, loss, right) -> each.accept(slots[row], loss, right)));
+            space.backend.score(
+                logits,
+                IntStream.of(slots).map(batch::target).toArray(),
+                (row, loss, right) -> each.accept(slots[row], loss, right)));
   }
 
   private void answer(
@@ -342,6 +378,7 @@ public final class FineTuningEngine implements HeadEncoder {
 
   @Override
   public void close() {
+    replicas.close();
     space.close();
   }
 }

@@ -24,6 +24,8 @@ record StepSizes(TransformerConfig model, BackendKind backend) {
   private static final int SMALL_MODEL = 6 * 768;
 
   private static final int MAX_CPU_LOGITS = 1 << 24;
+  private static final int MAX_REPLICAS = 8;
+  private static final int MAX_REPLICA_VALUES = 1 << 27;
 
   /** Attention copies shared keys, or pads sequences, up to so many times a micro-batch's rows. */
   private static final int MAX_COPIES = 2;
@@ -40,6 +42,20 @@ record StepSizes(TransformerConfig model, BackendKind backend) {
           case ND4J -> MIN_ND4J_ROWS;
         };
     return Math.max(rows, model.contextLength());
+  }
+
+  /**
+   * Most forward passes that run side by side. A language model's passes are large enough to split,
+   * and each would need its own logits.
+   */
+  int maxReplicas() {
+    return backend != BackendKind.CPU || model.head().languageModel()
+        ? 1
+        : (int)
+            Math.max(
+                1,
+                Math.min(
+                    MAX_REPLICAS, MAX_REPLICA_VALUES / activationValues(KeptActivations.NONE)));
   }
 
   /** Most rows whose logits are in memory at once. */

@@ -15,6 +15,7 @@ import io.tributary.training.backend.cpu.HeadMatmuls;
 import io.tributary.training.engine.BatchImage;
 import io.tributary.training.engine.ClassWeights;
 import io.tributary.training.engine.Document;
+import io.tributary.training.engine.ForwardQueue;
 import io.tributary.training.engine.HeadEncoder;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.ExampleSource;
@@ -28,6 +29,8 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
@@ -159,17 +162,21 @@ public final class HeadVectors implements AutoCloseable {
   }
 
   private void add(Examples examples, ClassWeights weights, Adder sums, LongConsumer progress) {
-    TokenBatch batch = TokenBatch.of(config, BATCH);
-    for (int first = 0; first < examples.count(); first += BATCH) {
-      batch.clear();
-      for (int i = 0; i < BATCH && first + i < examples.count(); i++) {
-        examples.fill(first + i, batch, i);
+    try (ForwardQueue queue = encoder.forwardQueue()) {
+      for (int first = 0; first < examples.count(); first += BATCH) {
+        TokenBatch batch = TokenBatch.of(config, BATCH);
+        int end = Math.min(examples.count(), first + BATCH);
+        for (int i = first; i < end; i++) {
+          examples.fill(i, batch, i - first);
+        }
+        vectors(
+            queue,
+            batch,
+            (vector, slot) ->
+                sums.add(vector, targets(batch, slot), weights.ofLoss(batch.target(slot))));
+        queue.then(() -> progress.accept(end));
       }
-      vectors(
-          batch,
-          (vector, slot) ->
-              sums.add(vector, targets(batch, slot), weights.ofLoss(batch.target(slot))));
-      progress.accept(Math.min(examples.count(), first + BATCH));
+      queue.finish();
     }
   }
 
@@ -177,6 +184,7 @@ public final class HeadVectors implements AutoCloseable {
   public HeadRecord inputs(TokenBatch one, double weight) {
     HeadRecord record = new HeadRecord(new ArrayList<>(), new ArrayList<>(), 1, weight);
     vectors(
+        ForwardQueue.direct(encoder),
         one,
         (vector, slot) -> {
           record.vectors().add(vector);
@@ -199,23 +207,33 @@ public final class HeadVectors implements AutoCloseable {
 
   /** Gives the logits of each slot that has a target, with that slot. */
   public void logitsAtTargets(TokenBatch batch, ObjIntConsumer<float[]> each) {
-    if (matmuls.isPresent()) {
-      List<float[]> all = new ArrayList<>();
-      vectors(batch, (vector, slot) -> all.add(vector));
-      Iterator<float[]> logits = matmuls.get().logits(all).iterator();
-      IntStream.of(slots(batch)).forEach(slot -> each.accept(logits.next(), slot));
-      return;
-    }
-    vectors(
-        batch,
-        (vector, slot) -> {
-          double[] exact = shape.logits(head, vector);
-          float[] logits = new float[exact.length];
-          for (int i = 0; i < logits.length; i++) {
-            logits[i] = (float) exact[i];
-          }
-          each.accept(logits, slot);
+    logitsAtTargets(ForwardQueue.direct(encoder), batch, logits -> logits.accept(each));
+  }
+
+  /** The same in the encoder's queue. The callback gets what gives the logits. */
+  public void logitsAtTargets(
+      ForwardQueue queue, TokenBatch batch, Consumer<Consumer<ObjIntConsumer<float[]>>> callback) {
+    List<float[]> all = new ArrayList<>();
+    vectors(queue, batch, (vector, slot) -> all.add(vector));
+    queue.then(
+        () -> {
+          Iterator<float[]> logits =
+              matmuls
+                  .map(fast -> fast.logits(all))
+                  .orElseGet(() -> all.stream().map(this::logits).toList())
+                  .iterator();
+          callback.accept(
+              each -> IntStream.of(slots(batch)).forEach(slot -> each.accept(logits.next(), slot)));
         });
+  }
+
+  private float[] logits(float[] vector) {
+    double[] exact = shape.logits(head, vector);
+    float[] logits = new float[exact.length];
+    for (int i = 0; i < logits.length; i++) {
+      logits[i] = (float) exact[i];
+    }
+    return logits;
   }
 
   /** Names the next texts, which are encoded together once one of them is not in the cache. */
@@ -264,10 +282,12 @@ public final class HeadVectors implements AutoCloseable {
         .toArray();
   }
 
-  private void vectors(TokenBatch batch, ObjIntConsumer<float[]> each) {
+  private void vectors(ForwardQueue queue, TokenBatch batch, ObjIntConsumer<float[]> each) {
     int[] slots = slots(batch);
     if (slots.length == 0 || VisionRules.of(config).isPresent()) {
-      IntStream.of(slots).forEach(slot -> each.accept(ofImage(batch, slot), slot));
+      IntStream.of(slots)
+          .forEach(
+              slot -> ofImage(queue, original(batch, slot), vector -> each.accept(vector, slot)));
       return;
     }
     BlockStore.Key key = key(batch, slots);
@@ -275,27 +295,49 @@ public final class HeadVectors implements AutoCloseable {
       encodeUpcoming();
     }
     int width = shape.width();
-    Supplier<List<float[]>> encode =
-        () ->
-            apart
-                ? encoder.vectorsApart(parameters, List.of(batch), width)
-                : encoder.vectors(parameters, batch, width);
-    float[] all = cache.get(key, () -> joined(encode.get().iterator(), slots.length));
-    for (int i = 0; i < slots.length; i++) {
-      each.accept(Arrays.copyOfRange(all, i * width, (i + 1) * width), slots[i]);
-    }
+    findOrEncode(
+        queue,
+        key,
+        engine ->
+            joined(
+                (apart
+                        ? engine.vectorsApart(parameters, List.of(batch), width)
+                        : engine.vectors(parameters, batch, width))
+                    .iterator(),
+                slots.length),
+        all -> {
+          for (int i = 0; i < slots.length; i++) {
+            each.accept(Arrays.copyOfRange(all, i * width, (i + 1) * width), slots[i]);
+          }
+        });
   }
 
-  private float[] ofImage(TokenBatch batch, int sequence) {
-    BatchImage image = original(batch, sequence);
-    return cache.get(
+  private void ofImage(ForwardQueue queue, BatchImage image, Consumer<float[]> callback) {
+    findOrEncode(
+        queue,
         new BlockStore.Key(0, Objects.requireNonNull(image.identity())),
-        () -> {
+        engine -> {
           TokenBatch one = TokenBatch.of(config, 1);
           one.setImage(0, image);
           one.setLabel(0, 0);
-          return encoder.vectors(parameters, one, shape.width()).get(0);
-        });
+          return engine.vectors(parameters, one, shape.width()).get(0);
+        },
+        callback);
+  }
+
+  private void findOrEncode(
+      ForwardQueue queue,
+      BlockStore.Key key,
+      Function<HeadEncoder, float[]> encode,
+      Consumer<float[]> callback) {
+    Optional<float[]> known = cache.find(key);
+    if (known.isPresent()) {
+      queue.then(() -> callback.accept(known.get()));
+    } else {
+      queue.submit(
+          engine -> encode.apply((HeadEncoder) engine),
+          vectors -> callback.accept(cache.put(key, vectors)));
+    }
   }
 
   private static ByteBuffer digest(TokenBatch batch, int[] more) {

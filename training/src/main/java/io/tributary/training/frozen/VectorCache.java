@@ -69,16 +69,22 @@ final class VectorCache implements AutoCloseable {
    * are encoded.
    */
   float[] get(BlockStore.Key key, Supplier<float[]> encode) {
+    return find(key).orElseGet(() -> put(key, encode.get()));
+  }
+
+  Optional<float[]> find(BlockStore.Key key) {
     BlockStore store = store();
-    float[] vectors = held(store, key).or(() -> store.floats(key)).orElse(null);
-    if (vectors == null) {
-      vectors = encode.get();
-      if (store.equals(temporary)
-          && heapRoom.addAndGet(-ENTRY_BYTES - (long) Float.BYTES * vectors.length) >= 0) {
-        heap.put(key, vectors);
-      } else {
-        store.put(key, vectors);
-      }
+    return held(store, key).or(() -> store.floats(key));
+  }
+
+  /** Keeps vectors if it can, and returns them. */
+  float[] put(BlockStore.Key key, float[] vectors) {
+    BlockStore store = store();
+    if (store.equals(temporary)
+        && heapRoom.addAndGet(-ENTRY_BYTES - (long) Float.BYTES * vectors.length) >= 0) {
+      heap.put(key, vectors);
+    } else {
+      store.put(key, vectors);
     }
     return vectors;
   }

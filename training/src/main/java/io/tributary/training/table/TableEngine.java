@@ -49,6 +49,7 @@ public final class TableEngine implements AutoCloseable {
   private TrainingEngine worker; // keeps networks from task to task; or null
   private float[] correction; // null without one
   private TableNetwork answering; // made for the first prediction
+  private TableNetwork answeringBatches; // likewise
 
   /** An engine for a model, whose weights stay as they are. */
   public TableEngine(TableConfig config, float[] weights) {
@@ -329,8 +330,19 @@ public final class TableEngine implements AutoCloseable {
 
   /** Gives the outputs of each row, with its label. */
   private void forward(ScaledRows rows, LongConsumer progress, BiConsumer<float[], Float> each) {
-    int size = (int) Math.max(1, Math.min(32, EVALUATED_VALUES / config.pictureValues()));
-    TableNetwork network = shared("evaluation", size, null);
+    forward(shared("evaluation", batchSize(), null), rows, progress, each);
+  }
+
+  private int batchSize() {
+    return (int) Math.max(1, Math.min(32, EVALUATED_VALUES / config.pictureValues()));
+  }
+
+  private void forward(
+      TableNetwork network,
+      ScaledRows rows,
+      LongConsumer progress,
+      BiConsumer<float[], Float> each) {
+    int size = batchSize();
     float[][] batch = new float[size][labelAt + 1];
     float[][] outputs = null;
 
@@ -353,7 +365,25 @@ public final class TableEngine implements AutoCloseable {
   /** The probability of each class for a row, or its one number in the label's unit. */
   public double[] predict(float[] row) {
     answering = answering == null ? network(weights, 1, null) : answering;
-    double unused = Scores.loss(answering.forward(new float[][] {row}, 1)[0], 0, answer);
+    return decoded(answering.forward(new float[][] {row}, 1)[0]);
+  }
+
+  /** The same for many rows, in batches. */
+  public List<double[]> predictAll(ScaledRows rows) {
+    if (rows.count() == 1) { // a convolution would compute a whole batch
+      float[] row = new float[labelAt];
+      rows.source().read(0, row);
+      return List.of(predict(row));
+    }
+    answeringBatches =
+        answeringBatches == null ? network(weights, batchSize(), null) : answeringBatches;
+    List<double[]> all = new ArrayList<>();
+    forward(answeringBatches, rows, done -> {}, (outputs, label) -> all.add(decoded(outputs)));
+    return all;
+  }
+
+  private double[] decoded(float[] outputs) {
+    double unused = Scores.loss(outputs, 0, answer);
     if (classes != null) {
       return answer.clone();
     }

@@ -11,6 +11,7 @@ import io.tributary.training.backend.Parameters;
 import io.tributary.training.backend.RecordPacking;
 import io.tributary.training.backend.RotaryAngles;
 import io.tributary.training.backend.Sequence;
+import io.tributary.training.backend.TargetScores;
 import io.tributary.training.backend.Tensor;
 import io.tributary.training.backend.Transpose;
 import io.tributary.training.backend.cpu.Matmuls.Term;
@@ -52,6 +53,11 @@ public final class CpuBackend implements Backend, RecordPacking {
   /** For a few tokens at a time, with parameters that do not change. */
   public static CpuBackend forGeneration(TransformerConfig config) {
     return new CpuBackend(config, DecodingMatmuls.open(), true);
+  }
+
+  /** Another back end whose forward passes have the same bits. */
+  public CpuBackend replica() {
+    return new CpuBackend(config, matmuls, false);
   }
 
   @Override
@@ -259,6 +265,11 @@ public final class CpuBackend implements Backend, RecordPacking {
   @Override
   public double logitLoss(LogitLoss loss, Tensor logits, float[] targets, float scale) {
     return CpuLosses.logitLoss(loss, (Matrix) logits, targets, scale);
+  }
+
+  @Override
+  public void score(Tensor logits, int[] targets, TargetScores each) {
+    CpuLosses.score((Matrix) logits, targets, each);
   }
 
   @Override

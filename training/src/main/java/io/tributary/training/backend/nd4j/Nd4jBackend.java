@@ -339,7 +339,7 @@ public final class Nd4jBackend implements Backend {
     return losses.logitLoss(loss, array(logits), targets, scale);
   }
 
-  /** Scores logits (rows, classes) without downloading them, and overwrites them. */
+  @Override
   public void score(Tensor logits, int[] targets, TargetScores each) {
     losses.score(array(logits), targets, each);
   }

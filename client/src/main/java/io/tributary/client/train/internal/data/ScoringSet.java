@@ -5,7 +5,6 @@ import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.training.Evaluation;
-import io.tributary.training.TextScorer;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.ExampleSource;
@@ -18,9 +17,12 @@ import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.TableEngine;
 import java.util.AbstractList;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.ObjIntConsumer;
 import java.util.stream.IntStream;
 
 /** The records that models are scored on. A record is a list of usable rows or texts. */
@@ -153,20 +155,29 @@ public sealed interface ScoringSet {
 
     @Override
     public ScoredRecords score(TrainingEngine engine, float[] weights, ScoringProgress progress) {
-      TextScorer scorer = engine.use(model).scorer(weights);
-      Runnable counter = counter(progress);
-      ScoredRecords scored =
-          new ScoredRecords(
-              Objective.of(model),
-              records.stream()
-                  .map(
-                      record ->
-                          IntStream.of(record)
-                              .boxed()
-                              .flatMap(text -> scorer.score(byRecord, text, counter).stream())
-                              .toList())
-                  .toList());
-      return running ? scored.inPassages(PASSAGES) : scored;
+      int windows = windowCount();
+      List<List<ScoredExample>> scored = new ArrayList<>();
+      engine
+          .use(model)
+          .scorer(weights, windows)
+          .score(byRecord, flat(records), counter(progress, windows), collecting(scored));
+      return recordsOf(scored);
+    }
+
+    /** Adds an empty list for each record, and returns what fills them. */
+    private ObjIntConsumer<ScoredExample> collecting(List<List<ScoredExample>> scored) {
+      List<List<ScoredExample>> byText = new ArrayList<>();
+      for (int[] record : records) {
+        List<ScoredExample> own = new ArrayList<>(record.length);
+        scored.add(own);
+        byText.addAll(Collections.nCopies(record.length, own));
+      }
+      return (example, text) -> byText.get(text).add(example);
+    }
+
+    private ScoredRecords recordsOf(List<List<ScoredExample>> scored) {
+      ScoredRecords all = new ScoredRecords(Objective.of(model), scored);
+      return running ? all.inPassages(PASSAGES) : all;
     }
 
     @Override
@@ -195,17 +206,36 @@ public sealed interface ScoringSet {
 
     @Override
     public Evaluation evaluate(TrainingEngine engine, float[] weights, ScoringProgress progress) {
-      return engine.use(model).scorer(weights).evaluate(byRecord, flat(records), counter(progress));
+      return evaluateAndScore(engine, weights, progress).sums();
     }
 
-    private Runnable counter(ScoringProgress progress) {
-      AtomicLong total = new AtomicLong();
-      AtomicLong done = new AtomicLong();
+    /** The results of {@link #evaluate} and {@link #score}. */
+    public record Both(Evaluation sums, ScoredRecords scored) {}
+
+    /** Runs the model once for both. */
+    public Both evaluateAndScore(TrainingEngine engine, float[] weights, ScoringProgress progress) {
+      int windows = windowCount();
+      List<List<ScoredExample>> scored = new ArrayList<>();
+      Evaluation sums =
+          engine
+              .use(model)
+              .scorer(weights, windows)
+              .evaluate(byRecord, flat(records), counter(progress, windows), collecting(scored));
+      return new Both(sums, recordsOf(scored));
+    }
+
+    private int windowCount() {
+      AtomicInteger total = new AtomicInteger();
       TokenBatch one = TokenBatch.of(model, 1);
       for (int text : flat(records)) {
         byRecord.fill(text, true, new SplittableRandom(0), one, total::incrementAndGet);
       }
-      return () -> progress.at("scoring example", done.incrementAndGet(), total.get());
+      return total.get();
+    }
+
+    private static Runnable counter(ScoringProgress progress, int total) {
+      AtomicLong done = new AtomicLong();
+      return () -> progress.at("scoring example", done.incrementAndGet(), total);
     }
   }
 }

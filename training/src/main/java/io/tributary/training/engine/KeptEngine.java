@@ -1,14 +1,13 @@
-package io.tributary.cli.generate;
+package io.tributary.training.engine;
 
 import io.tributary.common.model.TextModelConfig;
-import io.tributary.training.engine.DecodingEngine;
 
 /** Opens one engine for all turns of a talk, so that the weights are read once. */
-final class KeptEngine implements DecodingEngine.Factory, AutoCloseable {
+public final class KeptEngine implements DecodingEngine.Factory, AutoCloseable {
   private final DecodingEngine.Factory engines;
   private DecodingEngine engine;
 
-  KeptEngine(DecodingEngine.Factory engines) {
+  public KeptEngine(DecodingEngine.Factory engines) {
     this.engines = engines;
   }
 

@@ -1,6 +1,7 @@
-package io.tributary.cli.predict;
+package io.tributary.client.predict.internal.kinds;
 
 import io.tributary.common.analysis.FittedModel;
+import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.history.Histories;
 import io.tributary.common.history.HistoryFile;
@@ -13,8 +14,7 @@ import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.store.Json;
-import io.tributary.coordinator.JobReader;
-import io.tributary.coordinator.store.CoordinatorHome;
+import io.tributary.common.usage.Require;
 import io.tributary.training.hub.Hub;
 import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.jobs.JobOutline;
@@ -22,6 +22,7 @@ import io.tributary.training.peft.AdapterConfig;
 import io.tributary.training.pretrained.BaseTokenizers;
 import io.tributary.training.pretrained.CheckpointImport;
 import io.tributary.training.tokens.TextTokenizer;
+import java.io.File;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,11 +30,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
-import org.slf4j.LoggerFactory;
 
-/**
- * The model that {@code --model} names: one of ours, or a Hugging Face model with its trained head.
- */
+/** The model that a user names: one of ours, or a Hugging Face model with its trained head. */
 public record AskedModel(Path path, ModelDescription description, Supplier<float[]> weights) {
   public static AskedModel at(Path path) {
     if (!isHuggingFace(path)) {
@@ -43,6 +41,11 @@ public record AskedModel(Path path, ModelDescription description, Supplier<float
       JobOutline.requireRoomToAnswer(description.config());
       return new AskedModel(path, description, () -> directory.weights(description));
     }
+    return ofHuggingFace(path);
+  }
+
+  /** Opens a Hugging Face directory, or a name on the hub. */
+  public static AskedModel ofHuggingFace(Path path) {
     JobSpec job = unchanged(path);
     ModelConfig config = job.modelConfig();
     // The trained tensors of a base model are changes to it, and these begin at 0.
@@ -68,7 +71,7 @@ public record AskedModel(Path path, ModelDescription description, Supplier<float
   private static JobSpec job(Path path, String tuning) {
     String yaml =
         "{name: predict, rounds: 0, model: {from: %s, tuning: {kind: %s}}, data: {whole-image: false}}"
-            .formatted(Json.of(path.toString()), tuning);
+            .formatted(Json.of(withSlashes(path)), tuning);
     JobOutline.beforeReading(yaml.getBytes(StandardCharsets.UTF_8), Path.of(""), "--model")
         .ifPresent(outline -> outline.toAnswer().require(1));
     return JobFiles.fromYaml(yaml, Path.of(""), "--model");
@@ -79,11 +82,18 @@ public record AskedModel(Path path, ModelDescription description, Supplier<float
     return Files.exists(path)
         ? (Files.exists(path.resolve("config.json")) || AdapterConfig.isIn(path))
             && !Files.exists(path.resolve(ModelDirectory.DESCRIPTION_FILE))
-        : Hub.isName(path.toString()) && !Files.exists(path.getName(0));
+        : Hub.isName(withSlashes(path)) && !Files.exists(path.getName(0));
+  }
+
+  private static String withSlashes(Path path) {
+    return path.toString().replace(File.separatorChar, '/');
   }
 
   /** The names of its answers; none for a number or a language model. */
   public List<String> classes() {
+    if (AnalysisState.isOne(description.config())) {
+      return fitted().orElseThrow().classes();
+    }
     if ((description.config() instanceof TextModelConfig text && text.head().languageModel())
         || Objective.of(description.config()) == Objective.REGRESSION) {
       return List.of();
@@ -103,7 +113,7 @@ public record AskedModel(Path path, ModelDescription description, Supplier<float
     if (Objective.of(description.config()) != Objective.MULTI_LABEL) {
       return Optional.empty();
     }
-    return (!isHuggingFace(path)
+    return (Files.exists(path) && !isHuggingFace(path)
             ? Optional.of(Histories.of(path, description))
             : Histories.ofBase(description.config().base()).map(HistoryFile::history))
         .flatMap(ModelHistory::threshold);
@@ -111,7 +121,16 @@ public record AskedModel(Path path, ModelDescription description, Supplier<float
 
   /** The trees or the regression, if it is an analysis. Refuses one that cannot predict. */
   public Optional<FittedModel> fitted() {
-    return AnalysisAnswers.model(this);
+    if (!AnalysisState.isOne(description.config())) {
+      return Optional.empty();
+    }
+    Optional<FittedModel> model =
+        AnalysisState.in(new ModelDirectory(path)).flatMap(AnalysisState::model);
+    Require.that(
+        model.isPresent(),
+        path
+            + " holds an analysis that cannot predict: only completed trees and linear, logistic or Poisson regressions can. `tributary model show` prints its result");
+    return model;
   }
 
   public TextTokenizer openTokenizer() {
@@ -119,20 +138,12 @@ public record AskedModel(Path path, ModelDescription description, Supplier<float
         description.textConfig(), path.resolve(ModelDirectory.TOKENIZER_FILE));
   }
 
-  /** Returns where the coordinator's home is, if the model lies in one. */
-  public Path home() {
-    return path.toAbsolutePath().resolve("../../..").normalize();
-  }
-
-  /** Only the ledger knows the job, so a copy of the model outside its home has none. */
-  public Optional<JobSpec> jobInLedger() {
-    try {
-      return Files.exists(CoordinatorHome.ledger(home()))
-          ? Optional.of(JobReader.of(home()).spec(description.run()))
-          : Optional.empty();
-    } catch (UserErrorException e) {
-      LoggerFactory.getLogger(AskedModel.class).debug("the model's job is not known", e);
-      return Optional.empty();
-    }
+  /**
+   * Whether it can read two texts as a pair. A checkpoint does not say whether it was trained so.
+   */
+  public boolean mayReadPairs() {
+    TextModelConfig config = description.textConfig();
+    return config.head().pairs() != null
+        || (config.base() != null && config.base().classifier() && description.round() == 0);
   }
 }

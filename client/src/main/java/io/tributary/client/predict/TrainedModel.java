@@ -1,0 +1,162 @@
+package io.tributary.client.predict;
+
+import io.tributary.client.predict.internal.kinds.AskedModel;
+import io.tributary.client.predict.internal.kinds.EntityPredictor;
+import io.tributary.client.predict.internal.kinds.GenerationPredictor;
+import io.tributary.client.predict.internal.kinds.ImagePredictor;
+import io.tributary.client.predict.internal.kinds.OutputDecoder;
+import io.tributary.client.predict.internal.kinds.PixelPredictor;
+import io.tributary.client.predict.internal.kinds.RowPredictor;
+import io.tributary.client.predict.internal.kinds.TextPredictor;
+import io.tributary.common.job.Objective;
+import io.tributary.common.model.KebabCase;
+import io.tributary.common.model.ModelConfig;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.model.TableConfig;
+import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.model.VisionRules;
+import io.tributary.common.usage.Require;
+import io.tributary.training.hub.Hub;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+
+/**
+ * A model to predict with. It is immutable, and safe on any thread.
+ *
+ * <pre>{@code
+ * TrainedModel model = TrainedModel.open(Path.of("run"));
+ * try (var predictor = model.textPredictor(Prediction.Classification.class)) {
+ *   String label = predictor.predict("My card has not arrived.").label();
+ * }
+ * }</pre>
+ *
+ * <p>If the model has another input or result, a {@link UserErrorException} names the right call.
+ */
+public final class TrainedModel {
+  private enum Input {
+    TEXT,
+    PAIR,
+    IMAGE,
+    ROW
+  }
+
+  private final AskedModel model;
+  private final OutputDecoder outputs;
+
+  private TrainedModel(AskedModel asked) {
+    ModelConfig config = asked.description().config();
+    Require.that(
+        config instanceof TextModelConfig
+            || config instanceof TableConfig
+            || asked.fitted().isPresent(),
+        asked.path() + " holds an external network, which only its own program can compute");
+    Require.that(
+        !(config instanceof TextModelConfig)
+            || Objective.of(config) != Objective.MASKED_LANGUAGE_MODEL,
+        asked.path() + " has no head that writes or labels texts: fine-tune it for a task first");
+    float[] weights = asked.weights().get(); // a running job deletes them after its next rounds
+    this.model = new AskedModel(asked.path(), asked.description(), () -> weights);
+    this.outputs = new OutputDecoder(model, null);
+  }
+
+  /**
+   * Opens a model directory, the output of a simulation, or a Hugging Face directory with a trained
+   * head.
+   */
+  public static TrainedModel open(Path directory) {
+    Require.that(
+        Files.isDirectory(directory),
+        directory.toAbsolutePath()
+            + " is no directory: name that of a model, or call fromHub for a name on the Hugging Face hub");
+    return new TrainedModel(AskedModel.at(ModelDirectory.at(directory).path()));
+  }
+
+  /** Opens a Hugging Face model with a trained head by its name, and downloads it if need be. */
+  public static TrainedModel fromHub(String name) {
+    Require.that(
+        Hub.isName(name),
+        name
+            + " is no name on the Hugging Face hub: write OWNER/MODEL, or call open for a directory");
+    return new TrainedModel(AskedModel.ofHuggingFace(Path.of(name)));
+  }
+
+  /** Returns its classes, labels or tags; none for a number or a language model. */
+  public List<String> classes() {
+    return outputs.classes();
+  }
+
+  /** Makes a predictor for texts. A language model writes up to 200 of its likeliest tokens. */
+  public <P extends Prediction> Predictor<String, P> textPredictor(Class<P> result) {
+    return predictor(
+        Input.TEXT,
+        result,
+        () -> {
+          if (outputs.type() == Prediction.Generation.class) {
+            return new GenerationPredictor(model, GenerationPredictor.chats(model));
+          }
+          return outputs.type() == Prediction.Entities.class
+              ? new EntityPredictor(model)
+              : TextPredictor.ofTexts(model, outputs);
+        });
+  }
+
+  /** Makes a predictor for pairs of texts. */
+  public <P extends Prediction> Predictor<TextPair, P> pairPredictor(Class<P> result) {
+    return predictor(Input.PAIR, result, () -> TextPredictor.ofPairs(model, outputs));
+  }
+
+  /**
+   * Makes a predictor for the bytes of image files. Of several frames it answers the first, with a
+   * note.
+   */
+  public <P extends Prediction> Predictor<byte[], P> imagePredictor(Class<P> result) {
+    return predictor(
+        Input.IMAGE,
+        result,
+        () ->
+            model.description().table() == null
+                ? new ImagePredictor(model, outputs)
+                : new PixelPredictor(model, outputs));
+  }
+
+  /**
+   * Makes a predictor for rows, by the job's column names and in its units. A value is a number or
+   * a text; null, NaN and the empty text are missing. A row needs a key for each of the model's
+   * columns.
+   */
+  public <P extends Prediction> Predictor<Map<String, ?>, P> rowPredictor(Class<P> result) {
+    return predictor(Input.ROW, result, () -> RowPredictor.of(model, outputs));
+  }
+
+  private <I, P extends Prediction> Predictor<I, P> predictor(
+      Input asked, Class<P> result, Supplier<Predictor<I, Prediction>> open) {
+    boolean alsoPairs =
+        asked == Input.PAIR
+            && input() == Input.TEXT
+            && !model.description().textConfig().head().perToken()
+            && model.mayReadPairs();
+    Require.that(
+        (asked == input() || alsoPairs) && result.isAssignableFrom(outputs.type()),
+        "the model %s has another input or result: call %sPredictor(Prediction.%s.class)"
+            .formatted(
+                model.path(),
+                KebabCase.of(alsoPairs ? asked : input()),
+                outputs.type().getSimpleName()));
+    return new SharedPredictor<>(open, result);
+  }
+
+  private Input input() {
+    ModelConfig config = model.description().config();
+    if (VisionRules.of(config).isPresent()
+        || (config instanceof TableConfig table && table.image() != null)) {
+      return Input.IMAGE;
+    }
+    if (config instanceof TextModelConfig text) {
+      return text.head().pairs() == null ? Input.TEXT : Input.PAIR;
+    }
+    return Input.ROW;
+  }
+}

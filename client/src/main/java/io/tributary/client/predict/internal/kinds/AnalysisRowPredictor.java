@@ -1,0 +1,63 @@
+package io.tributary.client.predict.internal.kinds;
+
+import io.tributary.client.data.DataProblem;
+import io.tributary.client.data.Table;
+import io.tributary.client.data.TableColumns;
+import io.tributary.client.predict.Prediction;
+import io.tributary.common.analysis.FittedModel;
+import io.tributary.common.model.AnalysisRules;
+import io.tributary.training.engine.ComputeThreads;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Predicts for rows with boosted trees or a generalised linear model. */
+final class AnalysisRowPredictor extends RowPredictor {
+  private final FittedModel model;
+  private final OutputDecoder outputs;
+
+  AnalysisRowPredictor(FittedModel model, OutputDecoder outputs) {
+    super(model.inputs().stream().map(AnalysisRules.Variable::name).toList());
+    this.model = model;
+    this.outputs = outputs;
+  }
+
+  @Override
+  public void check(Table table, Consumer<DataProblem> warnings) {
+    var unusedValues = TableColumns.toPredict(table, model.inputs(), warnings);
+  }
+
+  @Override
+  public List<Prediction> predictTable(Table table) {
+    List<List<String>> notes =
+        Stream.<List<String>>generate(ArrayList::new).limit(table.rows()).toList();
+    List<double[]> columns =
+        TableColumns.withNotes(table, model.inputs(), (note, row) -> notes.get(row).add(note));
+    Prediction[] all = new Prediction[table.rows()];
+    ComputeThreads.split(
+        0,
+        all.length,
+        (from, to) ->
+            IntStream.range(from, to)
+                .forEach(
+                    row ->
+                        all[row] =
+                            answer(
+                                columns.stream().mapToDouble(column -> column[row]).toArray(),
+                                notes.get(row))));
+    return List.of(all);
+  }
+
+  private Prediction answer(double[] values, List<String> notes) {
+    for (String note : model.notes(values)) {
+      // A cell that is taken as missing has its note already.
+      String ofCell = note.replaceFirst(" is missing$", " is \"");
+      if (notes.stream().noneMatch(earlier -> earlier.startsWith(ofCell))) {
+        notes.add(note);
+      }
+    }
+    return outputs.of(model.predict(values), String.join("; ", notes));
+  }
+}
