@@ -195,6 +195,9 @@ public final class DurableFiles {
 
   /** Makes earlier renames, creations and deletions in a directory survive a power cut. */
   public static void syncDirectory(Path directory) throws IOException {
+    if (!isForced(directory)) {
+      return;
+    }
     if (!hasPosixPermissions(directory)) {
       return; // Windows opens no directory as a file; NTFS journals the rename itself.
     }

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -104,6 +105,11 @@ public final class ChunkSpool implements AutoCloseable {
   }
 
   private static void requireRoom(Path file, long bytes) throws IOException {
+    // Finding a file's store reads the table of all mounts.
+    if (file.getFileSystem().equals(FileSystems.getDefault())
+        && file.toFile().getUsableSpace() >= bytes) {
+      return;
+    }
     long usable = Files.getFileStore(file).getUsableSpace();
     if (usable < bytes) {
       throw new IOException(

@@ -262,6 +262,8 @@ final class LedgerFile {
     config.setCacheSize(-CACHE_KIB); // negative: KiB, not pages
     config.setTempStore(SQLiteConfig.TempStore.MEMORY);
     config.enforceForeignKeys(true);
+    config.setGetGeneratedKeys(false); // or the driver runs a query after each insert
+
     Connection connection = config.createConnection("jdbc:sqlite:" + file.toUri() + options);
     try {
       Schema.set(connection, "trusted_schema", "OFF");

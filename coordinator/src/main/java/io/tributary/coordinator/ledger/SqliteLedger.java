@@ -667,7 +667,7 @@ public final class SqliteLedger implements Ledger {
       if (broken != null) {
         throw new LedgerException(broken.getMessage(), broken);
       }
-      T result = Statements.inTransaction(connection, mode, work::get);
+      T result = statements.inTransaction(mode, work::get);
       done = true;
       if (promise != null) {
         promises.ifPresent(kept -> kept.made(promise));

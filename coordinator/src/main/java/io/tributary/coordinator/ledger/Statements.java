@@ -273,11 +273,34 @@ final class Statements {
    * as one is committed, and could then fail for something that is durable already.
    */
   static <T> T inTransaction(Connection connection, String mode, Work<T> work) throws SQLException {
-    execute(connection, "BEGIN " + mode);
+    return inTransaction(connection, sql -> execute(connection, sql), mode, work);
+  }
+
+  /** The same on this connection, with BEGIN and COMMIT compiled once. */
+  <T> T inTransaction(String mode, Work<T> work) throws SQLException {
+    return inTransaction(connection, this::executePrepared, mode, work);
+  }
+
+  private interface Command {
+    void run(String sql) throws SQLException;
+  }
+
+  private void executePrepared(String sql) throws SQLException {
+    try {
+      bound(sql, new Object[0]).executeUpdate();
+    } catch (SQLException e) {
+      forget(sql);
+      throw e;
+    }
+  }
+
+  private static <T> T inTransaction(
+      Connection connection, Command command, String mode, Work<T> work) throws SQLException {
+    command.run("BEGIN " + mode);
     boolean committed = false;
     try {
       T result = work.run();
-      execute(connection, "COMMIT");
+      command.run("COMMIT");
       committed = true;
       return result;
     } finally {
