@@ -11,6 +11,7 @@ import static jdk.incubator.vector.VectorOperators.MAX;
 import static jdk.incubator.vector.VectorOperators.S2I;
 
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.Objects;
 import jdk.incubator.vector.ByteVector;
 import jdk.incubator.vector.FloatVector;
@@ -138,11 +139,11 @@ final class SimdKernels extends PlainKernels {
     float[] lanes = new float[LANES];
     double sum = 0;
     for (int first = 0; first < whole; first += RUN) {
-      FloatVector sums = broadcast(FLOATS, 0f);
+      // The sums stay in memory. In a variable, Java 17 boxed them in about every second process.
+      Arrays.fill(lanes, 0);
       for (int i = first, end = Math.min(whole, first + RUN); i < end; i += LANES) {
-        sums = sums.add(fromArray(FLOATS, x, i));
+        fromArray(FLOATS, lanes, 0).add(fromArray(FLOATS, x, i)).intoArray(lanes, 0);
       }
-      sums.intoArray(lanes, 0);
       sum += total(lanes, 0, LANES);
     }
     for (int i = whole; i < n; i++) {
