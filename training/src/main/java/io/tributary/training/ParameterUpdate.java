@@ -6,11 +6,13 @@ import io.tributary.common.privacy.NoisySum;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
 import io.tributary.training.engine.ComputeThreads;
+import io.tributary.training.kernels.Simd;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiFunction;
 
 /**
  * The optimizer of one task: clips a gradient and moves the parameters, in one pass over memory.
@@ -53,6 +55,7 @@ public final class ParameterUpdate {
   private final float[] start;
   private float[] correction; // null without one
   private int steps;
+  private boolean vectorNorm;
   private boolean restored; // so any block may have had a gradient
 
   private float correctedRate;
@@ -71,6 +74,17 @@ public final class ParameterUpdate {
 
   ParameterUpdate(
       Layout layout, LocalTraining local, double learningRate, float[] start, Moments moments) {
+    this(layout, local, learningRate, start, moments, (purpose, length) -> new float[length]);
+  }
+
+  /** The same with a source of zeroed arrays, by their purpose and length. */
+  ParameterUpdate(
+      Layout layout,
+      LocalTraining local,
+      double learningRate,
+      float[] start,
+      Moments moments,
+      BiFunction<String, Integer, float[]> zeros) {
     this.trained = layout.trainableTensors();
     this.local = local;
     this.learningRate = learningRate;
@@ -78,14 +92,21 @@ public final class ParameterUpdate {
     this.start = start;
     boolean adaptive = local.optimizer() == LocalTraining.Optimizer.ADAMW;
     // For trainable values only, packed: of a model with adapters that is a small part.
-    this.means = new float[adaptive ? layout.trainableCount() : 0];
-    this.squares = new float[adaptive ? layout.trainableCount() : 0];
+    this.means = zeros.apply("means", adaptive ? layout.trainableCount() : 0);
+    this.squares = zeros.apply("squares", adaptive ? layout.trainableCount() : 0);
   }
 
   /** From now on this is added to every gradient: trainable values in layout order, or null. */
   public ParameterUpdate correctedBy(float[] values) {
     correction = values;
     return this;
+  }
+
+  /**
+   * Takes a faster norm, whose bits depend on the processor, as those of a base model's matmuls do.
+   */
+  void useVectorNorm() {
+    vectorNorm = true;
   }
 
   /**
@@ -167,7 +188,10 @@ public final class ParameterUpdate {
             TensorSpec tensor = trained.get(i);
             long middle = (tensor.offset() + tensor.end()) / 2;
             if (from <= middle && middle < to) {
-              each[i] = NoisySum.squares(gradient, (int) tensor.offset(), (int) tensor.end());
+              each[i] =
+                  !vectorNorm
+                      ? NoisySum.squares(gradient, (int) tensor.offset(), (int) tensor.end())
+                      : squaresInBlocks(gradient, (int) tensor.offset(), (int) tensor.end());
             }
           }
         });
@@ -176,6 +200,21 @@ public final class ParameterUpdate {
       sum += ofTensor;
     }
     return Math.sqrt(sum);
+  }
+
+  /** Adds within a block in float32. Most blocks of an embedding are zeros. */
+  private static double squaresInBlocks(float[] gradient, int from, int to) {
+    float[] block = new float[BLOCK];
+    double sum = 0;
+    for (int first = from; first < to; first += BLOCK) {
+      int n = Math.min(BLOCK, to - first);
+      if (!Arrays.equals(gradient, first, first + n, ZEROS, 0, n)) {
+        System.arraycopy(gradient, first, block, 0, n);
+        float own = Simd.KERNELS.dot(block, block, n);
+        sum += Float.isFinite(own) ? own : NoisySum.squares(block, 0, n);
+      }
+    }
+    return sum;
   }
 
   private void adamW(

@@ -24,6 +24,8 @@ import io.tributary.training.frozen.FrozenHead;
 import io.tributary.training.frozen.HeadVectors;
 import io.tributary.training.frozen.OwnClasses;
 import io.tributary.training.natives.PlatformSupport;
+import java.lang.ref.SoftReference;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -73,6 +75,7 @@ public final class TrainingEngine implements AutoCloseable {
   private record Kept(Object key, Object arrays, Runnable free) {}
 
   private final Map<String, Kept> kept = new TreeMap<>(); // by purpose
+  private final Map<String, SoftReference<float[]>> spare = new TreeMap<>(); // likewise
 
   /** One thread for everything. */
   public TrainingEngine() {
@@ -158,6 +161,21 @@ public final class TrainingEngine implements AutoCloseable {
             .arrays();
   }
 
+  /**
+   * New arrays of a whole model's size would cost each task a full garbage collection. These are
+   * given up when the heap is short.
+   */
+  private float[] zeros(String purpose, int length) {
+    float[] known = spare.containsKey(purpose) ? spare.get(purpose).get() : null;
+    if (known != null && known.length == length) {
+      ComputeThreads.splitValues(0, length, (from, to) -> Arrays.fill(known, from, to, 0));
+      return known;
+    }
+    float[] made = new float[length];
+    spare.put(purpose, new SoftReference<>(made));
+    return made;
+  }
+
   /** Steps that a task takes on this data. */
   public static int stepCount(ExampleSource data, LocalTraining local) {
     return stepCount(data.trainingCount(), local);
@@ -229,15 +247,19 @@ public final class TrainingEngine implements AutoCloseable {
     BatchStream batches = new BatchStream(data, batchSeed);
     TokenBatch batch = TokenBatch.of(config, local.batchSize());
     batch.setClassWeights(classWeights(local));
-    float[] gradient = new float[parameters.length];
+    float[] gradient = zeros("gradient", parameters.length);
     ParameterUpdate update =
         new ParameterUpdate(
                 solved.map(LastLayer::frozen).orElse(model.layout()),
                 local,
                 learningRate,
                 model.parameters(),
-                moments)
+                moments,
+                this::zeros)
             .correctedBy(correction);
+    if (model.engine() instanceof FineTuningEngine) {
+      update.useVectorNorm();
+    }
     TrainingCheckpoint checkpoint =
         new TrainingCheckpoint(local, learningRate, batchSeed, steps, parameters, update::store);
     int done = checkpoint.resume();
@@ -513,6 +535,7 @@ public final class TrainingEngine implements AutoCloseable {
     evaluating.clear();
     kept.values().forEach(each -> each.free().run());
     kept.clear();
+    spare.clear();
   }
 
   /** Why models of texts and networks cannot be computed in this installation, if so. */

@@ -27,6 +27,11 @@ public interface Backend extends AutoCloseable {
     return allocate(rows, columns, bfloat16);
   }
 
+  /** Whether a frozen layer's matrix should lie (out, in), and not (in, out). */
+  default boolean transposesFrozen() {
+    return true;
+  }
+
   /** A tensor with undefined values, which is valid until its name is asked for again. */
   Tensor scratch(String name, int rows, int columns);
 
@@ -66,7 +71,7 @@ public interface Backend extends AutoCloseable {
   void linear(List<Matmul> terms, @Nullable Tensor start, Tensor result);
 
   /**
-   * The same within a training step, where a frozen matrix (out, in) may be rounded to int8.
+   * The same within a training step, where a frozen matrix may be rounded to int8.
    *
    * @param keepsCopy whether there is memory for the rounded matrix. Otherwise it is rounded in
    *     each call, to the same bits

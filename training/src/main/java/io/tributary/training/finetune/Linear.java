@@ -54,7 +54,8 @@ final class Linear {
     this.loraScale =
         loraA == null ? 0 : (float) (space.config.tuning().alpha() / space.config.tuning().rank());
     this.transposed = tied || weight.transposed();
-    this.frozenInBlock = inBlock && weight.transposed() && weight.gradient() == null;
+    this.frozenInBlock =
+        inBlock && weight.transposed() == backend.transposesFrozen() && weight.gradient() == null;
     this.outputs = transposed ? weight.value().rows() : weight.value().columns();
   }
 

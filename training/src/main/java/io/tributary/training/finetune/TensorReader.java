@@ -27,7 +27,7 @@ final class TensorReader {
   }
 
   /**
-   * Reads one. A frozen linear layer's matrix lies (out, in), which is fastest for generation.
+   * Reads one. A frozen linear layer's matrix lies as the back end wants it.
    *
    * @param trained whether a change is added to it, so that it must lie as in our layout
    */
@@ -38,7 +38,7 @@ final class TensorReader {
                 part -> part.form() != Form.ADDED_ROW && checkpoint.isBfloat16(part.theirs()));
     boolean storedTransposed = parts.stream().allMatch(part -> part.form() == Form.TRANSPOSED);
     boolean isMatrix = parts.size() == 1 && tensor.name().endsWith(ModelTensors.weight(""));
-    boolean transposed = !trained && (storedTransposed || isMatrix);
+    boolean transposed = !trained && backend.transposesFrozen() && (storedTransposed || isMatrix);
     int columns = tensor.shape().get(tensor.shape().size() - 1);
     int rows = tensor.size() / columns;
     Tensor value =
@@ -89,12 +89,20 @@ final class TensorReader {
     for (int first = 0; first < into.columns(); first += BLOCK) {
       int count = Math.min(BLOCK, into.columns() - first);
       checkpoint.read(name, (long) first * rows, stored, count * rows);
+      transpose(stored, count, rows, block);
+      backend.write(block, into.columns(first, count));
+    }
+  }
+
+  /** In bands, because rows that lie a power of two apart push each other out of the cache. */
+  private static void transpose(float[] from, int rows, int columns, float[] into) {
+    for (int left = 0; left < columns; left += BLOCK) {
+      int end = Math.min(columns, left + BLOCK);
       for (int row = 0; row < rows; row++) {
-        for (int i = 0; i < count; i++) {
-          block[row * count + i] = stored[i * rows + row];
+        for (int column = left; column < end; column++) {
+          into[column * rows + row] = from[row * columns + column];
         }
       }
-      backend.write(block, into.columns(first, count));
     }
   }
 }

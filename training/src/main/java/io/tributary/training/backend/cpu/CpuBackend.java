@@ -82,6 +82,12 @@ public final class CpuBackend implements Backend, RecordPacking {
         : allocate(rows, columns, bfloat16);
   }
 
+  /** A BLAS is faster without a transpose, and many passes only go forward. */
+  @Override
+  public boolean transposesFrozen() {
+    return !packs;
+  }
+
   @Override
   public Tensor scratch(String name, int rows, int columns) {
     return scratch.take(name, rows, columns);
@@ -119,7 +125,13 @@ public final class CpuBackend implements Backend, RecordPacking {
   @Override
   public void add(Tensor addend, Tensor sum) {
     if (addend.rows() != sum.rows()) {
-      ((Matrix) sum).add((Matrix) addend);
+      ComputeThreads.splitRows(
+          sum.columns(),
+          Math.max(addend.rows(), sum.rows()),
+          (from, to) ->
+              ((Matrix) sum)
+                  .columns(from, to - from)
+                  .add(((Matrix) addend).columns(from, to - from)));
       return;
     }
     ComputeThreads.splitRows(
@@ -164,13 +176,16 @@ public final class CpuBackend implements Backend, RecordPacking {
   public void frozenLinear(
       List<Matmul> terms, @Nullable Tensor start, boolean keepsCopy, Tensor result) {
     Term frozen = term(terms.get(0));
-    boolean forward = frozen.transpose() == Transpose.SECOND;
+    boolean forward = (frozen.transpose() == Transpose.SECOND) == transposesFrozen();
     if (int8 == null) {
       linear(terms, start, result);
       return;
     }
     frozen.requireFitting((Matrix) result);
-    Int8Weight weight = keepsCopy ? frozen.b().rounded() : new Int8Weight(frozen.b());
+    Int8Weight weight =
+        keepsCopy
+            ? frozen.b().rounded(transposesFrozen())
+            : new Int8Weight(frozen.b(), transposesFrozen());
     int8.multiply(frozen.a(), weight, forward, (Matrix) start, (Matrix) result);
     if (!keepsCopy) {
       weight.free();

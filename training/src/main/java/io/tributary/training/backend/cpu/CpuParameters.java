@@ -1,5 +1,6 @@
 package io.tributary.training.backend.cpu;
 
+import io.tributary.common.model.ModelTensors;
 import io.tributary.common.tensor.TensorSpec;
 import io.tributary.training.backend.Parameters;
 import io.tributary.training.backend.Tensor;
@@ -32,6 +33,15 @@ final class CpuParameters implements Parameters {
   public Weight declare(TensorSpec tensor, @Nullable Tensor base) {
     Matrix current =
         base == null ? Matrix.within(values, tensor) : ((Matrix) base).changedBy(values, tensor);
+    if (!copied
+        && base != null
+        && current.rows > 1
+        && tensor.name().endsWith(ModelTensors.weight(""))) {
+      // Otherwise every matmul of both passes would add the change to the base anew.
+      Matrix sum = Matrix.packed(current.rows, current.columns, false);
+      copies.add(new Copy(current, sum));
+      return new Weight(sum, Matrix.within(gradient, tensor), false);
+    }
     if (!copied) {
       return new Weight(current, Matrix.within(gradient, tensor), false);
     }
@@ -43,7 +53,12 @@ final class CpuParameters implements Parameters {
   @Override
   public void load(float[] vector) {
     values.lend(vector);
-    copies.forEach(copy -> copy.into.assign(copy.from));
+    for (Copy copy : copies) {
+      ComputeThreads.splitRows(
+          copy.into.rows,
+          copy.into.columns,
+          (from, to) -> copy.into.rows(from, to - from).assign(copy.from.rows(from, to - from)));
+    }
   }
 
   @Override

@@ -19,6 +19,9 @@ final class Int8Weight {
   /** oneDNN takes unsigned inputs, so this is added to each. */
   static final int INPUT_ZERO = 128;
 
+  /** Outputs whose weights are read at once. */
+  private static final int BLOCK = 96;
+
   final BytePointer values;
   final float[] scales;
 
@@ -26,24 +29,34 @@ final class Int8Weight {
   final int[] rowOffsets;
   final int[] columnOffsets;
 
-  Int8Weight(Matrix exact) {
-    values = new BytePointer((long) exact.rows * exact.columns);
-    scales = new float[exact.rows];
+  /** Rounds a matrix that lies (out, in) if it is transposed, and else (in, out). */
+  Int8Weight(Matrix exact, boolean transposed) {
+    int outputs = transposed ? exact.rows : exact.columns;
+    int inputs = transposed ? exact.columns : exact.rows;
+    values = new BytePointer((long) outputs * inputs);
+    scales = new float[outputs];
     ByteBuffer memory = values.asByteBuffer();
     ComputeThreads.splitRows(
-        exact.rows,
-        exact.columns,
+        outputs,
+        inputs,
         (from, to) -> {
-          Int8Row row = new Int8Row(exact.columns);
-          for (int i = from; i < to; i++) {
-            exact.get(i, row.values);
-            row.rotate();
-            scales[i] = row.quantize(LIMIT, 0);
-            memory.put(i * exact.columns, row.bytes);
+          Int8Row row = new Int8Row(inputs);
+          for (int first = from; first < to; first += BLOCK) {
+            int count = Math.min(BLOCK, to - first);
+            float[][] block =
+                transposed
+                    ? exact.rows(first, count).toRows()
+                    : exact.columns(first, count).toColumns();
+            for (int i = 0; i < count; i++) {
+              row.values = block[i];
+              row.rotate();
+              scales[first + i] = row.quantize(LIMIT, 0);
+              memory.put((first + i) * inputs, row.bytes);
+            }
           }
         });
-    rowOffsets = offsets(true, exact.columns, exact.rows);
-    columnOffsets = offsets(false, exact.rows, exact.columns);
+    rowOffsets = offsets(true, inputs, outputs);
+    columnOffsets = offsets(false, outputs, inputs);
   }
 
   private int[] offsets(boolean transposed, int inner, int count) {

@@ -206,8 +206,9 @@ final class Matrix implements Tensor {
 
   float[][] toColumns() {
     float[][] copy = new float[columns][rows];
+    float[] each = new float[columns];
     for (int row = 0; row < rows; row++) {
-      float[] each = row(row);
+      get(row, each);
       for (int column = 0; column < columns; column++) {
         copy[column][row] = each[column];
       }
@@ -292,18 +293,25 @@ final class Matrix implements Tensor {
   void add(Matrix other) {
     float[] sum = new float[columns];
     float[] term = new float[columns];
-    for (int row = 0; row < Math.max(rows, other.rows); row++) {
-      get(rows == 1 ? 0 : row, sum);
-      other.get(other.rows == 1 ? 0 : row, term);
+    int count = Math.max(rows, other.rows);
+    for (int row = 0; row < count; row++) {
+      if (row < rows) {
+        get(row, sum);
+      }
+      if (row < other.rows) {
+        other.get(row, term);
+      }
       Vectors.add(sum, term);
-      put(rows == 1 ? 0 : row, sum);
+      if (rows > 1 || row == count - 1) {
+        put(rows == 1 ? 0 : row, sum);
+      }
     }
   }
 
   /** The int8 copy of a frozen weight. It is made at the first call, and engines share it. */
-  synchronized Int8Weight rounded() {
+  synchronized Int8Weight rounded(boolean transposed) {
     if (rounded == null) {
-      rounded = new Int8Weight(this);
+      rounded = new Int8Weight(this, transposed);
     }
     return rounded;
   }

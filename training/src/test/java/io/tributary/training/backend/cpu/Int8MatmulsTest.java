@@ -90,7 +90,7 @@ class Int8MatmulsTest {
     int threads = ComputeThreads.count();
     ComputeThreads.useInJava(3);
     try {
-      int8.multiply(tokens, weight.rounded(), forward, bias, together);
+      int8.multiply(tokens, weight.rounded(true), forward, bias, together);
     } finally {
       ComputeThreads.useInJava(threads);
     }
@@ -99,7 +99,7 @@ class Int8MatmulsTest {
     assertThat(together.row(2)[0]).isNaN();
     for (int row : new int[] {0, 3, 259, 260, 519}) {
       Matrix alone = Matrix.allocate(1, bias.columns).assign(bias);
-      int8.multiply(tokens.rows(row, 1), weight.rounded(), forward, alone, alone);
+      int8.multiply(tokens.rows(row, 1), weight.rounded(true), forward, alone, alone);
       assertThat(together.row(row)).isEqualTo(alone.row(0));
       assertThat(BackendCases.difference(alone.row(0), exact.row(row))).isBetween(1e-3, 0.025);
     }
