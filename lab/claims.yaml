@@ -12,7 +12,7 @@ sections:
     runs:
       - name: finetune
         seconds: 900
-        command: ./tributary bench finetune --threads 2 --precision auto --turns <3|1 --eager-only> --output json
+        command: ./tributary bench finetune --workloads chat,plain,texts,images,dp-sgd,generate --threads 2 --precision auto --turns <3|1 --eager-only> --output json
         claims:
           - {claim: "LoRA on conversations, SmolLM2-135M-Instruct", value: chat.auto.2.timeRatio,
              ours: "{1000 / chat.auto.2.ours.tokensPerSecond} ms a token, loss {chat.auto.2.ours.loss}", beside: "{1000 / chat.auto.2.peer.tokensPerSecond} ms, loss {chat.auto.2.peer.loss} ({chat.auto.2.peer.name})"}
@@ -36,35 +36,18 @@ sections:
              ours: "{1000 / images.float32.2.ours.tokensPerSecond} ms a token, loss {images.float32.2.ours.loss}", beside: "{1000 / images.float32.2.peer.tokensPerSecond} ms, loss {images.float32.2.peer.loss}"}
           - {claim: "… peak memory", value: images.auto.2.ours.peakBytes / images.auto.2.peer.peakBytes,
              ours: "{images.auto.2.ours.peakBytes / 1e6} MB", beside: "{images.auto.2.peer.peakBytes / 1e6} MB"}
-          - {claim: "Full fine-tuning, MiniLM", value: full.float32.2.timeRatio,
-             ours: "{1000 / full.float32.2.ours.tokensPerSecond} ms a token, loss {full.float32.2.ours.loss}", beside: "{1000 / full.float32.2.peer.tokensPerSecond} ms, loss {full.float32.2.peer.loss} ({full.float32.2.peer.name})"}
-          - {claim: "… peak memory", value: full.float32.2.ours.peakBytes / full.float32.2.peer.peakBytes,
-             ours: "{full.float32.2.ours.peakBytes / 1e6} MB", beside: "{full.float32.2.peer.peakBytes / 1e6} MB"}
           - {claim: "LoRA with DP-SGD, MiniLM", value: dp-sgd.auto.2.timeRatio,
              ours: "{1000 / dp-sgd.auto.2.ours.tokensPerSecond} ms a token, loss {dp-sgd.auto.2.ours.loss}", beside: "{1000 / dp-sgd.auto.2.peer.tokensPerSecond} ms, loss {dp-sgd.auto.2.peer.loss} ({dp-sgd.auto.2.peer.name})"}
           - {claim: "… in float32", value: dp-sgd.float32.2.timeRatio,
              ours: "{1000 / dp-sgd.float32.2.ours.tokensPerSecond} ms a token, loss {dp-sgd.float32.2.ours.loss}", beside: "{1000 / dp-sgd.float32.2.peer.tokensPerSecond} ms, loss {dp-sgd.float32.2.peer.loss}"}
           - {claim: "Generation, SmolLM2-135M-Instruct", value: generate.float32.2.timeRatio,
              ours: "{1000 / generate.float32.2.ours.tokensPerSecond} ms a token", beside: "{1000 / generate.float32.2.peer.tokensPerSecond} ms ({generate.float32.2.peer.name})"}
-
-      - name: federation
-        seconds: 180
-        command: ./tributary bench federation --rounds <10|1> --output json
-        claims:
-          - {claim: "A whole LoRA job, MiniLM, two sites, ten rounds", value: ours.seconds / peer.seconds,
-             ours: "{ours.seconds} s, loss {ours.loss}", beside: "{peer.seconds} s, loss {peer.loss} ({peer.name} with PEFT)"}
-          - {claim: "… in float32", value: float32.seconds / peer.seconds,
-             ours: "{float32.seconds} s, loss {float32.loss}", beside: "{peer.seconds} s, loss {peer.loss}"}
-          - {claim: "… memory of all processes", value: ours.peakBytes / peer.peakBytes,
-             ours: "{ours.peakBytes / 1e6} MB", beside: "{peer.peakBytes / 1e6} MB"}
-          - {claim: "… bytes that the sites send (and receive, for us with the base model)", value: ours.upBytes / peer.upBytes,
-             ours: "{ours.upBytes / 1e6} MB ({ours.downBytes / 1e6})", beside: "{peer.upBytes / 1e6} MB ({peer.downBytes / 1e6})"}
     notes: |
       Every ratio on this page is our time, memory or bytes divided by those of the peer, so **lower is better**. Steps use two threads.
       **The peer computes in float32.** Our LoRA rows have the default precision, [int8](design/engines.md#int8), and the row in float32 below each compares equal arithmetic.
       [The quality of the models](reference/fine-tuning-quality.md) has its own page. GPUs and bfloat16 are not measured.
 
-      The ratios depend on the processor. On two cores of a 2.0 GHz Xeon with AVX-512 but without VNNI, beside PyTorch 2.13.0, the same commands gave 0.76 to 0.97 for LoRA on texts, 1.15 on images, and 0.94 with DP-SGD. The whole job took 1.19, in a build that validated each round twice.
+      The ratios depend on the processor. On two cores of a 2.0 GHz Xeon with AVX-512 but without VNNI, beside PyTorch 2.13.0, the same commands gave 0.76 to 0.97 for LoRA on texts, 1.15 on images, and 0.94 with DP-SGD.
 
       ## Method
 
@@ -72,6 +55,7 @@ sections:
       python3.12 -m venv peers && peers/bin/pip install -r lab/peers/requirements.txt
       export TRIBUTARY_PEER_PYTHON=$PWD/peers/bin/python
       ./tributary bench finetune      # also one thread, and bfloat16
+      ./tributary bench predict
       ./tributary bench federation
       ./tributary bench all --report  # writes this page; --only RUN measures one run again
       ```
@@ -85,10 +69,47 @@ sections:
       - **The peer** gets SDPA, fused AdamW, batches grouped by length, no logits for a prompt, no dropout, and tcmalloc where it is installed.
         It trains both with and without `torch.compile` on its blocks, and the faster counts, with the memory of the uncompiled one; a row names the compiler if it won. Compiling is not timed. If it fails, as without a C++ compiler, the output says so.
         Opacus computes a batch of 64 in four parts of similar length. Generation is a prompt and 32 greedy tokens; the peer has no adapter to compute.
-      - **The whole job** counts from the start of the server to the end of the last process, with one thread a site and validation after each round. Ours has mutual TLS, writes its ledger, and sends the base model.
-        Flower has no TLS, finds the base model on disk, and keeps it loaded between rounds (`start_client`). It is not compiled, since compiling would count here.
-        It has our first weights and validation sets, but draws its own batches. It does not tie its copies of A, so it sends more values.
       - **Memory** is the peak of resident memory. A spread is the smallest and the largest value, with the number of values.
+
+  - title: Prediction, full fine-tuning and a whole job
+    runs:
+      - name: predict
+        seconds: 200
+        command: ./tributary bench predict --turns <3|1> --output json
+        claims:
+          - {claim: "Prediction, MiniLM with LoRA", value: transformers.textsPerSecond / ours.textsPerSecond,
+             ours: "{1000 / ours.textsPerSecond} ms a text", beside: "{1000 / transformers.textsPerSecond} ms ({transformers.name})"}
+          - {claim: "… beside ONNX Runtime", value: onnxRuntime.textsPerSecond / ours.textsPerSecond,
+             ours: "{1000 / ours.textsPerSecond} ms a text", beside: "{1000 / onnxRuntime.textsPerSecond} ms ({onnxRuntime.name})"}
+
+      - name: full
+        seconds: 200
+        command: ./tributary bench finetune --workloads full --threads 2 --float32-only --turns <10|1 --eager-only> --output json
+        claims:
+          - {claim: "Full fine-tuning, MiniLM", value: full.float32.2.timeRatio,
+             ours: "{1000 / full.float32.2.ours.tokensPerSecond} ms a token, loss {full.float32.2.ours.loss}", beside: "{1000 / full.float32.2.peer.tokensPerSecond} ms, loss {full.float32.2.peer.loss} ({full.float32.2.peer.name})"}
+          - {claim: "… peak memory", value: full.float32.2.ours.peakBytes / full.float32.2.peer.peakBytes,
+             ours: "{full.float32.2.ours.peakBytes / 1e6} MB", beside: "{full.float32.2.peer.peakBytes / 1e6} MB"}
+
+      - name: federation
+        seconds: 300
+        command: ./tributary bench federation --rounds <3|1> --output json
+        claims:
+          - {claim: "The default job, MiniLM, two sites", value: ours.seconds / peer.seconds,
+             ours: "{ours.seconds} s, test accuracy {ours.accuracy}", beside: "{peer.seconds} s, test accuracy {peer.accuracy} ({peer.name} with PEFT)"}
+          - {claim: "… in float32", value: float32.seconds / peer.seconds,
+             ours: "{float32.seconds} s, test accuracy {float32.accuracy}", beside: "{peer.seconds} s, test accuracy {peer.accuracy}"}
+          - {claim: "… memory of all processes", value: ours.peakBytes / peer.peakBytes,
+             ours: "{ours.peakBytes / 1e6} MB", beside: "{peer.peakBytes / 1e6} MB"}
+          - {claim: "… bytes that the sites send (and receive, for us with the base model)", value: ours.upBytes / peer.upBytes,
+             ours: "{ours.upBytes / 1e6} MB ({ours.downBytes / 1e6})", beside: "{peer.upBytes / 1e6} MB ({peer.downBytes / 1e6})"}
+    notes: |
+      - **Prediction** classifies Shakespeare's short speeches in float32, with tokenizing, by turns after one turn of warm-up. We call the Java API, and compute the adapters apart from the base.
+        The peers run [our export](how-to/predicting.md#in-onnx-runtime) in sorted batches of 32. It has the adapters merged, but **a seventh block for [the pooling](reference/pretrained.md#pooling)**, which costs the peers a sixth more arithmetic. ONNX Runtime has its default optimizations, and no quantization.
+      - **The whole job** learns which of three plays a speech is from. Each site has a third of the speeches, and the last third is the test set.
+        It counts from the start of the server to the end of the last process, with one thread a site and validation after each round. Ours solves its head, has mutual TLS, writes its ledger, and sends the base model.
+        Flower trains its head with the adapters, for as many epochs, at our first learning rate. It has no TLS, finds the base model on disk, and keeps it loaded between rounds (`start_client`). It is not compiled, since compiling would count here.
+        It has our first weights and validation sets, but draws its own batches. It does not tie its copies of A, so it sends more values.
 
   - title: Small models without a pretrained base
     runs:

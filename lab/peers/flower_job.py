@@ -1,9 +1,10 @@
 """The peer of `bench federation`: FedAvg of LoRA adapters in Flower, with PEFT at the sites.
 
 usage: flower_job.py server PORT SITES ROUNDS
-       flower_job.py site PORT MODEL FILE STEPS BATCH RATE START VALIDATION
+       flower_job.py site PORT PLAN
+       flower_job.py test FILE PLAN
 
-START is the export of Tributary's first weights, and VALIDATION lists the examples that its site validates on.
+PLAN is a site's JSON file from JobComparison. A site saves the last model beside it, which `test` scores.
 start_server and start_client keep a site's model loaded. A SuperNode would start a process for each message.
 """
 
@@ -29,18 +30,35 @@ def serve(address: str, sites: int, rounds: int) -> None:
     print(json.dumps({"name": name, "loss": dict(history.losses_distributed)[rounds]}))
 
 
-def take_part(address: str, name: str, file: Path, steps: int, size: int, rate: float, start: Path, held_out: Path) -> None:
+def prepare(plan: dict[str, Any]) -> tuple[Any, Any]:
+    """Returns the task, and the model with Tributary's first weights."""
     # Here, so that the server loads no PyTorch.
-    from peft_model import Model, batches, torch
+    from peft_model import Model
     from peft_tasks import Texts
 
-    task, chance = Texts(name, [file]), random.Random(0)
-    validation = json.loads(held_out.read_text("utf-8"))
+    task = Texts(plan["model"], [])
+    task.classes = plan["classes"]
+    model = Model(plan["model"], task.head, len(task.classes), lora=True)
+    model.start_from(Path(plan["start"]))
+    return task, model
+
+
+def score(file: Path, plan_file: Path) -> None:
+    task, model = prepare(json.loads(plan_file.read_text("utf-8")))
+    for tensor, saved in zip(model.trained, importlib.import_module("torch").load(plan_file.with_suffix(".pt")), strict=True):
+        tensor.data.copy_(saved)
+    print(json.dumps(task.scores(model, task.read(file))))
+
+
+def take_part(address: str, plan_file: Path) -> None:
+    from peft_model import batches, torch
+
+    plan = json.loads(plan_file.read_text("utf-8"))
+    task, model = prepare(plan)
+    validation, steps, rate = plan["validation"], plan["steps"], plan["rate"]
     reserved = {tuple(each["inputs"]) for each in validation}
-    examples = [each for each in map(task.example, task.read(file)) if tuple(each["inputs"]) not in reserved]
-    stream = batches(examples, size, chance)
-    model = Model(name, task.head, len(task.classes), lora=True)
-    model.start_from(start)
+    examples = [each for each in map(task.example, task.read(Path(plan["file"]))) if tuple(each["inputs"]) not in reserved]
+    stream = batches(examples, plan["batch"], random.Random(0))
 
     def load(arrays: list[Any]) -> None:
         for tensor, array in zip(model.trained, arrays, strict=True):
@@ -63,11 +81,14 @@ def take_part(address: str, name: str, file: Path, steps: int, size: int, rate: 
     client = importlib.import_module("flwr.client")
     site = type("Site", (client.NumPyClient,), {"get_parameters": get_parameters, "fit": fit, "evaluate": evaluate})
     client.start_client(server_address=address, client=site().to_client())
+    torch.save([tensor.detach() for tensor in model.trained], plan_file.with_suffix(".pt"))
 
 
 if __name__ == "__main__":
-    role, port, *words = sys.argv[1:]
+    role, *words = sys.argv[1:]
     if role == "server":
-        serve(f"127.0.0.1:{port}", int(words[0]), int(words[1]))
+        serve(f"127.0.0.1:{words[0]}", int(words[1]), int(words[2]))
+    elif role == "site":
+        take_part(f"127.0.0.1:{words[0]}", Path(words[1]))
     else:
-        take_part(f"127.0.0.1:{port}", words[0], Path(words[1]), int(words[2]), int(words[3]), float(words[4]), Path(words[5]), Path(words[6]))
+        score(Path(words[0]), Path(words[1]))

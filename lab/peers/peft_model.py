@@ -34,7 +34,7 @@ class Example(TypedDict):
 
 
 def versions(*packages: str) -> str:
-    names = {"torch": "PyTorch", "peft": "PEFT", "opacus": "Opacus", "flwr": "Flower"}
+    names = {"torch": "PyTorch", "peft": "PEFT", "opacus": "Opacus", "flwr": "Flower", "onnxruntime": "ONNX Runtime"}
     return ", ".join(f"{names.get(each, each)} {importlib.metadata.version(each)}" for each in packages)
 
 

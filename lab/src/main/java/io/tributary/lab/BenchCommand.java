@@ -11,6 +11,7 @@ import picocli.CommandLine.Command;
       BenchAllCommand.class,
       BenchFinetuneCommand.class,
       BenchFederationCommand.class,
+      BenchPredictCommand.class,
       BenchTrainCommand.class,
       BenchTableCommand.class,
       BenchCnnCommand.class,

@@ -21,11 +21,11 @@ import picocli.CommandLine.Option;
 @Command(
     name = "federation",
     description =
-        "One whole federated LoRA job, then the same in Flower with PEFT: time, bytes and memory.",
+        "The default job for a text classifier, then LoRA in Flower with PEFT: time, bytes, memory and test accuracy.",
     footer = {
       "",
       "Example:",
-      "  tributary bench federation --python peers/bin/python --sites north.csv,south.csv"
+      "  tributary bench federation --python peers/bin/python --sites north.csv,south.csv --test test.csv"
     })
 final class BenchFederationCommand extends Benchmark {
   @Option(
@@ -44,11 +44,18 @@ final class BenchFederationCommand extends Benchmark {
       split = ",",
       paramLabel = "FILE",
       description =
-          "CSV files with the header text,label and a record to a line, each with all classes. Default: two with Shakespeare's speeches.")
+          "CSV files with the header text,label and a record to a line. Default: two with Shakespeare's speeches, labelled by their play.")
   private List<Path> sites;
 
-  @Option(names = "--rounds", description = "Default: ${DEFAULT-VALUE}.")
-  private int rounds = 10;
+  @Option(
+      names = "--test",
+      paramLabel = "FILE",
+      description =
+          "Another such file, on which both models are scored. Default: further speeches, or none with --sites.")
+  private Path test;
+
+  @Option(names = "--rounds", description = "Default: the job's own.")
+  private Integer rounds;
 
   @Option(
       names = "--precision",
@@ -60,18 +67,22 @@ final class BenchFederationCommand extends Benchmark {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    Usage.requireRange("--rounds", rounds, 1, 100);
+    if (rounds != null) {
+      Usage.requireRange("--rounds", rounds, 1, 100);
+    }
+    Usage.require(
+        test == null || sites != null, "--test needs --sites: name the files to train on");
     Precision wanted = Require.checked(() -> Precision.of("--precision", precision));
     String found = PyTorchPeer.pythonWith(python, List.of("torch", "transformers", "peft", "flwr"));
     try (ScratchDirectory scratch = ScratchDirectory.create("bench")) {
       scratch.endFirst(
           () -> ProcessHandle.current().descendants().forEach(ProcessHandle::destroyForcibly));
-      JobComparison job =
-          new JobComparison(
-              model,
-              sites == null ? PlayData.texts(scratch.path(), 2) : sites,
-              rounds,
-              scratch.path());
+      if (sites == null) {
+        List<Path> thirds = PlayData.byPlay(scratch.path(), 3);
+        sites = thirds.subList(0, 2);
+        test = thirds.get(2);
+      }
+      JobComparison job = new JobComparison(model, sites, test, rounds, scratch.path());
       LiveLine.show("job 1 of 3: Tributary");
       JobComparison.Side ours = job.ours(wanted);
       LiveLine.show("job 2 of 3: Flower");
@@ -84,13 +95,16 @@ final class BenchFederationCommand extends Benchmark {
             for (JobComparison.Side side : List.of(ours, exact, peer)) {
               out.printf(
                   Locale.ROOT,
-                  "%-14s %6.1f s, %.1f MB up, %.1f MB down, %.0f MB in all processes, validation loss %.3f%n",
+                  "%-14s %6.1f s, %.1f MB up, %.1f MB down, %.0f MB in all processes, validation loss %.3f%s%n",
                   side.name(),
                   side.seconds(),
                   side.upBytes() / 1e6,
                   side.downBytes() / 1e6,
                   side.peakBytes() / 1e6,
-                  side.loss());
+                  side.loss(),
+                  side.accuracy() == null
+                      ? ""
+                      : String.format(Locale.ROOT, ", test accuracy %.3f", side.accuracy()));
             }
             out.printf(
                 Locale.ROOT,

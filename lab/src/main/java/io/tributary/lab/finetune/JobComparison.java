@@ -3,6 +3,8 @@ package io.tributary.lab.finetune;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.cli.Distribution;
+import io.tributary.client.predict.Prediction;
+import io.tributary.client.predict.TrainedModel;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
@@ -12,22 +14,30 @@ import io.tributary.lab.link.FaultyLink;
 import io.tributary.simulation.FederationHome;
 import io.tributary.simulation.Launcher;
 import io.tributary.simulation.LoopbackPort;
+import io.tributary.training.TrainingEngine;
 import io.tributary.training.engine.Precision;
 import io.tributary.training.examples.ExampleSource;
+import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * One whole LoRA job on loopback, with us or with Flower: a server, and a process with one thread
- * for each site.
+ * Our default job for a classifier, on loopback, with us or with Flower: a server, and a process
+ * with one thread for each site.
  */
 public final class JobComparison {
   private static final Duration LONGEST = Duration.ofHours(2);
@@ -36,6 +46,7 @@ public final class JobComparison {
   private final Material material;
   private final JobSpec job;
   private final Path directory;
+  private final Optional<Material> test;
 
   /**
    * One framework's figures.
@@ -43,17 +54,57 @@ public final class JobComparison {
    * @param seconds from the start of the server to the end of the last process
    * @param peakBytes the sum of all processes' peaks
    * @param loss on the sites' validation sets, after the last round
+   * @param accuracy on the test set; null without one
    */
   public record Side(
-      String name, double seconds, long upBytes, long downBytes, long peakBytes, double loss) {}
+      String name,
+      double seconds,
+      long upBytes,
+      long downBytes,
+      long peakBytes,
+      double loss,
+      @Nullable Double accuracy) {}
+
+  private interface Accuracy {
+    double of(Material test, JsonNode end) throws IOException;
+  }
 
   /** Fetches the model, so that neither side's time has a download from the hub. */
-  public JobComparison(String model, List<Path> files, int rounds, Path directory)
+  public JobComparison(
+      String model, List<Path> files, @Nullable Path test, @Nullable Integer rounds, Path directory)
       throws IOException {
     this.files = files;
     this.material = new Material(model, files.get(0).toString(), true);
-    this.job = material.job(Workload.TEXTS, files.size(), rounds);
+    this.test = Optional.ofNullable(test).map(this::materialOf);
+    SortedSet<String> classes = new TreeSet<>();
+    for (Path file : files) {
+      classes.addAll(materialOf(file).sortedClasses());
+    }
+    if (test != null) {
+      classes.addAll(materialOf(test).sortedClasses());
+    }
+    Map<String, Object> keys =
+        new HashMap<>(
+            Map.of(
+                "name",
+                "bench",
+                "seed",
+                0,
+                "model",
+                Map.of("from", material.model()),
+                "data",
+                Map.of("classes", classes),
+                "round",
+                Map.of("cohort", files.size())));
+    if (rounds != null) {
+      keys.put("rounds", rounds);
+    }
+    this.job = JobFiles.fromYaml(Json.of(keys), Path.of(""), "the benchmark");
     this.directory = directory;
+  }
+
+  private Material materialOf(Path file) {
+    return new Material(material.model(), file.toString(), true);
   }
 
   /** Runs a coordinator and sites that do not have the base model yet. */
@@ -106,7 +157,22 @@ public final class JobComparison {
                           "--until-done"))
               .toList(),
           link,
-          "heldOutLossFinal");
+          "heldOutLossFinal",
+          JobComparison::ourAccuracy);
+    }
+  }
+
+  private static double ourAccuracy(Material test, JsonNode end) {
+    List<String> labels = test.column("label");
+    try (var predictor =
+        TrainedModel.open(Path.of(end.required("modelDirectory").asText()))
+            .textPredictor(Prediction.Classification.class)) {
+      var answers = predictor.predictAll(test.column("text"));
+      return (double)
+              IntStream.range(0, labels.size())
+                  .filter(i -> answers.get(i).label().equals(labels.get(i)))
+                  .count()
+          / labels.size();
     }
   }
 
@@ -116,30 +182,49 @@ public final class JobComparison {
     try (FaultyLink link = FaultyLink.to(port)) {
       Path start = directory.resolve("start");
       FirstWeights.export(job, start);
-      List<ProcessBuilder> sites = new ArrayList<>();
+      List<Path> plans = new ArrayList<>();
       for (Path file : files) {
-        sites.add(
-            script(
-                python,
-                "site",
-                link.port(),
-                material.model(),
-                file,
-                job.local().steps(),
-                job.local().batchSize(),
-                job.local().learningRate(),
-                start,
-                writeValidation(file)));
+        plans.add(writePlan(file, start));
       }
-      return run(script(python, "server", port, files.size(), job.rounds()), sites, link, "loss");
+      return run(
+          script(python, "server", port, files.size(), job.rounds()),
+          plans.stream().map(plan -> script(python, "site", link.port(), plan)).toList(),
+          link,
+          "loss",
+          (texts, end) -> {
+            try (var scoring =
+                new MeasuredProcess(
+                    "the peer's test",
+                    script(python, "test", texts.file(), plans.get(0)),
+                    directory)) {
+              return scoring.answer().required("score").asDouble();
+            }
+          });
     }
   }
 
-  private Path writeValidation(Path site) throws IOException {
-    ExampleSource source = new Material(material.model(), site.toString(), true).examples(job);
-    return Files.write(
-        Files.createTempFile(directory, "validation", ".json"),
-        Json.MAPPER.writeValueAsBytes(Example.validation(job, source, Integer.MAX_VALUE)));
+  private Path writePlan(Path site, Path start) throws IOException {
+    ExampleSource source = materialOf(site).examples(job);
+    return Files.writeString(
+        Files.createTempFile(directory, "site", ".json"),
+        Json.of(
+            Map.of(
+                "model",
+                material.model(),
+                "classes",
+                job.data().classNames(),
+                "file",
+                site.toString(),
+                "start",
+                start.toString(),
+                "steps",
+                TrainingEngine.stepCount(source, job.local()),
+                "batch",
+                job.local().batchSize(),
+                "rate",
+                job.local().learningRate(),
+                "validation",
+                Example.validation(job, source, Integer.MAX_VALUE))));
   }
 
   private static ProcessBuilder script(String python, Object... words) {
@@ -147,7 +232,11 @@ public final class JobComparison {
   }
 
   private Side run(
-      ProcessBuilder server, List<ProcessBuilder> sites, FaultyLink link, String lossKey)
+      ProcessBuilder server,
+      List<ProcessBuilder> sites,
+      FaultyLink link,
+      String lossKey,
+      Accuracy accuracy)
       throws IOException, InterruptedException {
     List<MeasuredProcess> all = new ArrayList<>();
     long began = System.nanoTime();
@@ -179,7 +268,8 @@ public final class JobComparison {
           link.upBytes(),
           link.downBytes(),
           peak,
-          end.required(lossKey).asDouble());
+          end.required(lossKey).asDouble(),
+          test.isEmpty() ? null : accuracy.of(test.get(), end));
     } finally {
       all.forEach(MeasuredProcess::close);
     }

@@ -3,6 +3,7 @@ package io.tributary.lab.finetune;
 import io.tributary.client.data.DataFormat;
 import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataSource;
+import io.tributary.client.data.Rows;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.internal.images.ImageListing;
 import io.tributary.client.train.ModelTrainer;
@@ -17,6 +18,7 @@ import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -67,12 +69,25 @@ public record Material(String model, String file, boolean labelled) {
     return ImageListing.of(source(), DataLimits.standard(), null);
   }
 
-  private List<String> sortedClasses() throws IOException {
+  List<String> sortedClasses() throws IOException {
     Stream<String> labels =
         holdsImages()
             ? images().stream().map(ImageListing.Listed::label)
             : read().by(TextModelConfig.BYTES).orElseThrow().textsByLabel().keySet().stream();
     return labels.distinct().sorted().toList();
+  }
+
+  /** Returns a column of the CSV file. */
+  List<String> column(String name) {
+    List<String> cells = new ArrayList<>();
+    Rows.ofTable(
+        DataSource.of(file),
+        DataLimits.standard(),
+        names -> {
+          int at = Rows.column(names, name, "the benchmark");
+          return (path, line, row) -> cells.add(row[at]);
+        });
+    return cells;
   }
 
   ExampleSource examples(JobSpec job) throws IOException {
@@ -83,8 +98,8 @@ public record Material(String model, String file, boolean labelled) {
     }
   }
 
-  /** The job with Tributary's defaults. */
-  JobSpec job(Workload workload, int sites, int rounds) throws IOException {
+  /** A job whose round is one turn of a workload. */
+  JobSpec job(Workload workload) throws IOException {
     Map<String, ?> keys =
         Map.of(
             "name",
@@ -92,7 +107,7 @@ public record Material(String model, String file, boolean labelled) {
             "seed",
             0,
             "rounds",
-            rounds,
+            1,
             "model",
             Map.of(
                 "from",
@@ -102,7 +117,7 @@ public record Material(String model, String file, boolean labelled) {
             "data",
             labelled ? Map.of("classes", sortedClasses()) : Map.of(),
             "round",
-            Map.of("cohort", sites),
+            Map.of("cohort", 1),
             "local",
             Map.of("batch-size", workload.batch, "steps", workload.steps));
     return JobFiles.fromYaml(Json.MAPPER.writeValueAsString(keys), Path.of(""), "the benchmark");

@@ -47,7 +47,7 @@ public final class OurTurns {
   private OurTurns(Plan plan, int threads, Precision precision) throws IOException {
     this.plan = plan;
     this.precision = precision;
-    job = plan.material().job(plan.workload(), 1, 1);
+    job = plan.material().job(plan.workload());
     model = job.model().textConfig();
     engine = new TrainingEngine(threads, 1, precision).use(model);
     weights = FirstWeights.of(job);

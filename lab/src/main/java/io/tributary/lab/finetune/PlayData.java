@@ -12,6 +12,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import javax.imageio.ImageIO;
 
@@ -86,6 +87,16 @@ public final class PlayData {
    * site.
    */
   public static List<Path> texts(Path directory, int sites) throws IOException {
+    return labelled(directory, sites, speech -> speech.text().contains("?") ? "asks" : "tells");
+  }
+
+  /** The same, labelled by their play, which is hard enough to compare accuracies. */
+  public static List<Path> byPlay(Path directory, int sites) throws IOException {
+    return labelled(directory, sites, speech -> speech.role().play());
+  }
+
+  private static List<Path> labelled(Path directory, int sites, Function<Speech, String> label)
+      throws IOException {
     List<Speech> all = speeches(15, 250);
     List<Path> files = new ArrayList<>();
     for (int site = 0; site < sites; site++) {
@@ -93,9 +104,7 @@ public final class PlayData {
       for (int at = site; at < all.size(); at += sites) {
         csv.append(
             "\"%s\",%s\n"
-                .formatted(
-                    all.get(at).text().replace("\"", "\"\""),
-                    all.get(at).text().contains("?") ? "asks" : "tells"));
+                .formatted(all.get(at).text().replace("\"", "\"\""), label.apply(all.get(at))));
       }
       files.add(Files.writeString(directory.resolve("texts-" + site + ".csv"), csv));
     }

@@ -59,7 +59,7 @@ public final class StepComparison {
   /** Fetches the model, and writes the plan into a directory. */
   public StepComparison(Workload workload, Material material, int turns, Path directory)
       throws IOException {
-    JobSpec job = material.job(workload, 1, 1);
+    JobSpec job = material.job(workload);
     this.plan = Plan.of(workload, material, job, turns);
     this.operations = plan.operations((TransformerConfig) job.modelConfig());
     this.tokens = plan.usefulTokens((TransformerConfig) job.modelConfig());
