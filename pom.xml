@@ -675,6 +675,7 @@
               <includes>
                 <include>src/main/java/**/*.java</include>
                 <include>src/main/b11c14c/**/*.java</include>
+                <include>java/src/main/java/**/*.java</include>
                 <include>src/test/java/**/*.java</include>
                 <include>src/jmh/java/**/*.java</include>
               </includes>

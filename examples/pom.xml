@@ -42,6 +42,10 @@
     </dependency>
     <dependency>
       <groupId>io.tributary</groupId>
+      <artifactId>tributary-training</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.tributary</groupId>
       <artifactId>tributary-client</artifactId>
     </dependency>
     <dependency>
@@ -75,6 +79,24 @@
 
   <build>
     <plugins>
+      <plugin>
+        <!-- The project in java/ stands alone. It is compiled here too, so that the linters see it. -->
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>build-helper-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>java-project</id>
+            <goals>
+              <goal>add-source</goal>
+            </goals>
+            <configuration>
+              <sources>
+                <source>java/src/main/java</source>
+              </sources>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>

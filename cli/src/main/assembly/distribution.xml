@@ -55,6 +55,8 @@
         <include>attacks/*</include>
         <include>flower/**</include>
         <include>iris/*</include>
+        <include>java/*.*</include>
+        <include>java/src/**</include>
         <include>jobs/*</include>
         <include>slurm/*</include>
         <include>hearts/*</include>

@@ -1,0 +1,3 @@
+name: messages
+model: {from: sentence-transformers/all-MiniLM-L6-v2}
+data: {classes: [bill, visit]}
