@@ -11,7 +11,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Reads a table of any length in parts. It first goes through all rows, because the format of a
- * column's numbers may show only in its last one.
+ * column's numbers may show only in its last ones.
  */
 @NullMarked
 public final class TableStream {

@@ -8,6 +8,7 @@ import io.tributary.client.predict.internal.kinds.OutputDecoder;
 import io.tributary.client.predict.internal.kinds.PixelPredictor;
 import io.tributary.client.predict.internal.kinds.RowPredictor;
 import io.tributary.client.predict.internal.kinds.TextPredictor;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.Objective;
 import io.tributary.common.model.KebabCase;
 import io.tributary.common.model.ModelConfig;

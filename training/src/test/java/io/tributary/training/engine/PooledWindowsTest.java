@@ -144,4 +144,21 @@ class PooledWindowsTest {
       }
     }
   }
+
+  @Test
+  void documentsThatSharePassesHaveTheLogitsOfEachAlone() {
+    TransformerConfig config = model("bert", "classification");
+    float[] weights = TinyCheckpoints.shaken(config.layout(), 1);
+    int[] bounds = {0, 400, 3, 9, 50, 350, 7, 40};
+    try (FineTuningEngine engine = new FineTuningEngine(config)) {
+      float[] together = engine.logits(weights, texts(config, bounds));
+      for (int i = 0; i < 4; i++) {
+        assertThat(
+                difference(
+                    Arrays.copyOfRange(together, 3 * i, 3 * i + 3),
+                    engine.logits(weights, texts(config, bounds[2 * i], bounds[2 * i + 1]))))
+            .isLessThan(1e-5);
+      }
+    }
+  }
 }

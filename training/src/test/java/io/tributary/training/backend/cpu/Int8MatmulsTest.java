@@ -3,6 +3,8 @@ package io.tributary.training.backend.cpu;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.tributary.training.backend.BackendCases;
 import io.tributary.training.backend.Transpose;
 import io.tributary.training.engine.ComputeThreads;
@@ -12,9 +14,11 @@ import java.util.stream.IntStream;
 import org.bytedeco.javacpp.BytePointer;
 import org.bytedeco.javacpp.IntPointer;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 class Int8MatmulsTest {
   @BeforeAll
@@ -103,5 +107,40 @@ class Int8MatmulsTest {
       assertThat(together.row(row)).isEqualTo(alone.row(0));
       assertThat(BackendCases.difference(alone.row(0), exact.row(row))).isBetween(1e-3, 0.025);
     }
+  }
+
+  @Test
+  void theTrialPassesOneDnnAndWarnsOfOneWrongSumOrARefusal() {
+    var logger = (ch.qos.logback.classic.Logger) LoggerFactory.getLogger(Int8Trial.class);
+    ListAppender<ILoggingEvent> log = new ListAppender<>();
+    log.start();
+    logger.addAppender(log);
+    logger.setLevel(ch.qos.logback.classic.Level.WARN);
+    assertThat(Int8Trial.passes(OneDnn::integerGemm)).isTrue();
+    assertThat(
+            Int8Trial.passes(
+                (m, n, k, a, b, transposed, strideB, c, strideC) -> {
+                  OneDnn.integerGemm(m, n, k, a, b, transposed, strideB, c, strideC);
+                  long last = (m - 1L) * strideC + n - 1;
+                  c.put(last, c.get(last) + (transposed && m > 32 ? 1 : 0));
+                }))
+        .isFalse();
+    assertThat(
+            Int8Trial.passes(
+                (m, n, k, a, b, transposed, strideB, c, strideC) -> {
+                  throw new IllegalStateException("refused");
+                }))
+        .isFalse();
+    assertThat(log.list).hasSize(2).allMatch(event -> event.getMessage().contains("without int8"));
+  }
+
+  @Test
+  void aWeightIsRoundedAlikeInBothLayouts() {
+    Matrix outByIn = gaussian(301, 144);
+    Matrix inByOut = Matrix.packed(144, 301, false);
+    inByOut.put(outByIn.toColumns());
+    assertThat(inByOut.rounded(false).values.asByteBuffer())
+        .isEqualTo(outByIn.rounded(true).values.asByteBuffer());
+    assertThat(inByOut.rounded(false).scales).isEqualTo(outByIn.rounded(true).scales);
   }
 }
