@@ -47,7 +47,7 @@ sections:
       **The peer computes in float32.** Our LoRA rows have the default precision, [int8](design/engines.md#int8), and the row in float32 below each compares equal arithmetic.
       [The quality of the models](reference/fine-tuning-quality.md) has its own page. GPUs and bfloat16 are not measured.
 
-      The ratios depend on the processor. On two cores of a 2.0 GHz Xeon with AVX-512 but without VNNI, beside PyTorch 2.13.0, the same commands gave 0.76 to 0.97 for LoRA on texts, 1.15 on images, and 0.94 with DP-SGD.
+      The ratios depend on the processor. On two cores of a 2.0 GHz Xeon with AVX-512 but without VNNI, beside PyTorch 2.13.0, the same commands gave 0.76 to 0.97 for LoRA on texts, 1.15 on images, and 0.94 with DP-SGD, or 1.16 on short reviews.
 
       ## Method
 
