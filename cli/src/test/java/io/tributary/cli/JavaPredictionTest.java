@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -155,6 +156,10 @@ class JavaPredictionTest {
       assertThat(all.get(0)).isInstanceOf(Prediction.Classification.class).isEqualTo(all.get(4));
       assertThat(all.subList(1, 4)).hasOnlyElementsOfType(Prediction.Unanswered.class);
       assertThat(all.toString()).containsSubsequence("no key x", "no number", "x is missing");
+      assertThat(lenient.predictAll(Arrays.asList(null, Map.of("x", "47,521"))))
+          .hasSize(2)
+          .hasOnlyElementsOfType(Prediction.Unanswered.class);
+      assertThat(lenient.predict(Map.of("x", true))).isEqualTo(lenient.predict(Map.of("x", 1)));
     }
     var strict = model.rowPredictor(Prediction.Classification.class);
     assertThatThrownBy(() -> strict.predictAll(rows)).hasMessageContaining("index 1");

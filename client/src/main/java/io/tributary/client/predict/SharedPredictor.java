@@ -5,8 +5,9 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.runtime.Daemons;
 import io.tributary.common.system.NativeDirectory;
 import io.tributary.training.engine.ComputeThreads;
-import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -51,15 +52,16 @@ final class SharedPredictor<I, P extends Prediction> implements Predictor<I, P> 
 
   @Override
   public List<P> predictAll(List<? extends I> inputs) {
-    List<I> own = new ArrayList<>(inputs);
-    if (own.contains(null)) {
-      throw new NullPointerException("the input at index " + own.indexOf(null) + " is null");
-    }
-    List<Prediction> all = call(() -> confined.predictAll(own));
+    List<? extends I> present = inputs.stream().filter(Objects::nonNull).toList();
+    Iterator<Prediction> answers = call(() -> confined.predictAll(present)).iterator();
+    List<Prediction> all =
+        inputs.stream()
+            .map(input -> input == null ? new Prediction.Unanswered("it is null") : answers.next())
+            .toList();
     for (int i = 0; i < all.size(); i++) {
       if (!type.isInstance(all.get(i))) {
         throw UserErrorException.usage(
-            "the model has no answer to %s (%s): mend it, or ask for Prediction.class to get it as Unanswered"
+            "the model has no answer to %s: %s. With Prediction.class, it is Unanswered and throws nothing"
                 .formatted(
                     all.size() == 1 ? "the input" : "the input at index " + i, all.get(i).note()));
       }

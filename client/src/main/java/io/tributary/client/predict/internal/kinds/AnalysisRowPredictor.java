@@ -19,7 +19,7 @@ final class AnalysisRowPredictor extends RowPredictor {
   private final OutputDecoder outputs;
 
   AnalysisRowPredictor(FittedModel model, OutputDecoder outputs) {
-    super(model.inputs().stream().map(AnalysisRules.Variable::name).toList());
+    super(model.inputs().stream().map(AnalysisRules.Variable::feature).toList());
     this.model = model;
     this.outputs = outputs;
   }

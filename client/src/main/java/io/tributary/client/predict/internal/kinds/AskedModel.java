@@ -61,6 +61,7 @@ public record AskedModel(Path path, ModelDescription description, Supplier<float
     try {
       return job(path, "head-only");
     } catch (UserErrorException e) {
+
       if (!String.valueOf(e.getMessage()).contains("model.tuning.kind is head-only")) {
         throw e;
       }
@@ -129,7 +130,7 @@ public record AskedModel(Path path, ModelDescription description, Supplier<float
     Require.that(
         model.isPresent(),
         path
-            + " holds an analysis that cannot predict: only completed trees and linear, logistic or Poisson regressions can. `tributary model show` prints its result");
+            + " holds an analysis that cannot predict: only completed trees and linear, logistic or Poisson regressions can. `tributary model show` prints its result. If the job was interrupted, resume it first");
     return model;
   }
 

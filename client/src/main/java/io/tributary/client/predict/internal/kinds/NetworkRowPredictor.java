@@ -29,7 +29,7 @@ public final class NetworkRowPredictor extends RowPredictor {
   private final TableEngine engine;
 
   NetworkRowPredictor(AskedModel model, OutputDecoder outputs) {
-    super(model.description().table().features().stream().map(Feature::name).toList());
+    super(model.description().table().features());
     this.features = model.description().table().features();
     Require.that(
         features.stream().allMatch(feature -> feature.scale() == null),

@@ -2,9 +2,11 @@ package io.tributary.client.predict.internal.kinds;
 
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.Table;
+import io.tributary.client.data.cells.Numeral;
 import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.client.predict.Prediction;
 import io.tributary.client.predict.Predictor;
+import io.tributary.common.model.Feature;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -13,6 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Predicts for the rows of tables. */
@@ -21,10 +24,12 @@ public abstract sealed class RowPredictor implements Predictor<Map<String, ?>, P
   /** A table keeps only so many spellings of a column, so more rows could crowd out a valid one. */
   private static final int ROWS_AT_ONCE = 256;
 
+  private final List<Feature> features;
   private final List<String> columns;
 
-  RowPredictor(List<String> columns) {
-    this.columns = columns;
+  RowPredictor(List<Feature> features) {
+    this.features = features;
+    this.columns = features.stream().map(Feature::name).toList();
   }
 
   public static RowPredictor of(AskedModel model, OutputDecoder outputs) {
@@ -52,12 +57,13 @@ public abstract sealed class RowPredictor implements Predictor<Map<String, ?>, P
                       part.stream()
                           .map(
                               row ->
-                                  columns.stream()
-                                      .map(name -> cell(row.get(name)))
+                                  features.stream()
+                                      .map(feature -> cell(feature, row.get(feature.name())))
                                       .toArray(String[]::new))
                           .toList()))
               .iterator();
-      part.forEach(row -> all.add(absentKeys(row).orElse(answers.next())));
+      part.forEach(
+          row -> all.add(absentKeys(row).or(() -> ambiguousNumber(row)).orElse(answers.next())));
     }
     return all;
   }
@@ -74,7 +80,31 @@ public abstract sealed class RowPredictor implements Predictor<Map<String, ?>, P
                     + "; a missing value is null or an empty text"));
   }
 
-  private static String cell(@Nullable Object value) {
+  /** No other row tells whether the comma of 47,521 marks decimals or thousands. */
+  private Optional<Prediction> ambiguousNumber(Map<String, ?> row) {
+    for (Feature feature : features) {
+      String cell = Objects.toString(row.get(feature.name()), "").strip();
+      if (!feature.categorical() && cell.contains(",") && Numeral.of(cell).isAmbiguous()) {
+        return Optional.of(
+            new Prediction.Unanswered(
+                "%s is \"%s\", whose comma is ambiguous: write a decimal point, and no thousands separator"
+                    .formatted(feature.name(), cell)));
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static String cell(Feature feature, @Nullable Object value) {
+    if (value instanceof Boolean flag
+        && (!feature.categorical() || !feature.values().contains("2"))) { // 1 and 2 are no flags
+      return (flag ? Stream.of("1", "yes") : Stream.of("0", "no"))
+          .filter(
+              word ->
+                  !feature.categorical()
+                      || feature.values().stream().anyMatch(word::equalsIgnoreCase))
+          .findFirst()
+          .orElse(flag.toString());
+    }
     if (value instanceof Number number && !Double.isInfinite(number.doubleValue())) {
       // The code 2.0 is the category 2.
       return Double.isNaN(number.doubleValue())

@@ -111,7 +111,7 @@ public record TaskHead(HeadRules.Kind kind, List<String> classes) {
         (kind == null
                 ? "it is an encoder without a trained classifier"
                 : "it has no trained head for " + kind)
-            + ": state data.classes, or let `tributary job new` draft the job from labelled data");
+            + ": state data.classes, or let `tributary job new` draft the job from labelled data. It predicts only after that job");
   }
 
   /** The trained head that a {@code config.json} states, if any. */
