@@ -32,12 +32,13 @@ class OnnxGuideTest {
         List.of(
             "Hello",
             "Can I pay for my Friday visit later, or must I bring the money?",
-            "The weather is fine");
+            "The weather is fine",
+            "Move my visit. ".repeat(20) + "The bill is too high. ".repeat(13));
     String guide = Files.readString(Path.of("../docs/how-to/predicting.md"));
     here.write(
         "guide.py",
         guide.split("```python", -1)[1].split("```", -1)[0]
-            + "open('found.json', 'w').write(str(torch.tensor(logits(%s)).softmax(1).tolist()))"
+            + "open('found.json', 'w').write(str([torch.tensor(logits(text)).softmax(0).tolist() for text in %s]))"
                 .formatted(Json.of(texts)));
     Process process =
         new ProcessBuilder(python, "guide.py")

@@ -56,6 +56,9 @@ public final class Messages {
   }
 
   private static void train(Path jobFile, Path home, String label, List<String> files) {
+    if (Files.exists(home)) {
+      throw UserErrorException.usage(home + " exists: name a new directory for each training");
+    }
     JobSpec job = JobFiles.read(jobFile, files::size);
     CertificateAuthority authority = CertificateAuthority.local(home.resolve("certs"));
     CoordinatorConfig config =
@@ -65,9 +68,7 @@ public final class Messages {
       try {
         for (String file : files) {
           SiteName name = new SiteName("site-" + (sites.size() + 1));
-          if (!Files.exists(authority.siteDirectory(name))) {
-            authority.issueSite(name, false);
-          }
+          authority.issueSite(name, false);
           SiteConfig site =
               SiteConfig.builder()
                   .coordinator(new SiteConfig.Coordinator("127.0.0.1", coordinator.port(), null))
