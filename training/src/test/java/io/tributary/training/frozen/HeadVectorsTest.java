@@ -6,6 +6,7 @@ import io.tributary.common.head.HeadSolver;
 import io.tributary.common.head.LastLayer;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.engine.ClassWeights;
+import io.tributary.training.engine.ForwardQueue;
 import io.tributary.training.engine.HeadEncoder;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.Examples;
@@ -31,6 +32,9 @@ class HeadVectorsTest {
             getClass().getClassLoader(),
             new Class<?>[] {HeadEncoder.class},
             (proxy, method, arguments) -> {
+              if (method.getName().equals("forwardQueue")) {
+                return ForwardQueue.direct((HeadEncoder) proxy);
+              }
               Object result = method.invoke(real, arguments);
               encoded += result instanceof List<?> vectors ? vectors.size() : 0;
               return result;
