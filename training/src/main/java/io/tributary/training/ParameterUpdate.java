@@ -175,8 +175,8 @@ public final class ParameterUpdate {
   }
 
   /**
-   * L2 norm over trainable tensors, summed in double and in one order. A thread takes the tensors
-   * whose middle lies in its stretch.
+   * L2 norm over trainable tensors, summed in one order. A thread takes the tensors whose middle
+   * lies in its stretch.
    */
   double norm(float[] gradient) {
     double[] each = new double[trained.size()];

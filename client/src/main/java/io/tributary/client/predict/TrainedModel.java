@@ -124,9 +124,9 @@ public final class TrainedModel {
   }
 
   /**
-   * Makes a predictor for rows, by the job's column names and in its units. A value is a number or
-   * a text; null, NaN and the empty text are missing. A row needs a key for each of the model's
-   * columns.
+   * Makes a predictor for rows, by the job's column names and in its units. A value is a Boolean, a
+   * number or a text; null, NaN and the empty text are missing. A row needs a key for each of the
+   * model's columns.
    */
   public <P extends Prediction> Predictor<Map<String, ?>, P> rowPredictor(Class<P> result) {
     return predictor(Input.ROW, result, () -> RowPredictor.of(model, outputs));

@@ -11,7 +11,10 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Trained tensors that are read and written where the caller has them, in its flat vectors. */
+/**
+ * Trained tensors that are read and written where the caller has them, in its flat vectors. A
+ * base's matrix and its change are read from a copy of their sum.
+ */
 final class CpuParameters implements Parameters {
   private record Copy(Matrix from, Matrix into) {}
 

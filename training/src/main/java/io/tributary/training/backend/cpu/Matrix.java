@@ -53,7 +53,7 @@ final class Matrix implements Tensor {
         values, unaligned / (bfloat16 ? Short.BYTES : Float.BYTES), rows, columns, stride);
   }
 
-  /** A frozen weight in {@link Tiles}, with undefined values. */
+  /** A weight in {@link Tiles}, with undefined values. */
   static Matrix packed(int rows, int columns, boolean bfloat16) {
     Checks.range("the number of values in a matrix", (long) rows * columns, 1, MAX_VALUES);
     Matrix memory = allocate(1, rows * columns, bfloat16);

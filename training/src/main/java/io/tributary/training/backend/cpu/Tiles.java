@@ -1,9 +1,9 @@
 package io.tributary.training.backend.cpu;
 
 /**
- * A frozen weight, packed once into square tiles that each lie in one piece. A matmul takes a tile
- * at a time: the memory streams it, and widened to float32 it stays in the second-level cache while
- * all tokens pass. One packing serves the forward and the backward pass, so the base is held once.
+ * A weight, packed into square tiles that each lie in one piece. A matmul takes a tile at a time:
+ * the memory streams it, and widened to float32 it stays in the second-level cache while all tokens
+ * pass. One packing serves the forward and the backward pass, so the base is held once.
  *
  * <p>Tiles follow each other band by band. Those at the edges are smaller, so nothing is padded.
  *
