@@ -18,6 +18,7 @@
   <modules>
     <module>common</module>
     <module>certs</module>
+    <module>nd4j-libraries</module>
     <module>training</module>
     <module>compat-transformer</module>
     <module>client</module>
@@ -48,7 +49,7 @@
     <logback.version>1.6.10</logback.version>
     <picocli.version>4.7.7</picocli.version>
     <language-detector.version>0.6</language-detector.version>
-    <guava.version>33.4.8-jre</guava.version>
+    <guava.version>33.8.0-jre</guava.version>
     <!-- The profile lint uses these three. -->
     <lint.skip>false</lint.skip>
     <javac.strict>-Werror</javac.strict>
@@ -156,6 +157,11 @@
       <dependency>
         <groupId>io.tributary</groupId>
         <artifactId>tributary-certs</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tributary</groupId>
+        <artifactId>tributary-nd4j-libraries</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -342,6 +348,19 @@
         <artifactId>nd4j-api</artifactId>
         <version>${nd4j.version}</version>
         <exclusions>
+          <!-- The module nd4j-libraries replaces these three. -->
+          <exclusion>
+            <groupId>org.nd4j</groupId>
+            <artifactId>guava</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>org.nd4j</groupId>
+            <artifactId>jackson</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>org.nd4j</groupId>
+            <artifactId>protobuf</artifactId>
+          </exclusion>
           <!-- Hardware listings of ND4J's own crash reports; it brings JNA and its natives. -->
           <exclusion>
             <groupId>com.github.oshi</groupId>
@@ -365,6 +384,16 @@
         <groupId>org.nd4j</groupId>
         <artifactId>nd4j-common</artifactId>
         <version>${nd4j.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>org.nd4j</groupId>
+            <artifactId>guava</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>org.nd4j</groupId>
+            <artifactId>jackson</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>org.nd4j</groupId>

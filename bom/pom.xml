@@ -29,6 +29,11 @@
       </dependency>
       <dependency>
         <groupId>io.tributary</groupId>
+        <artifactId>tributary-nd4j-libraries</artifactId>
+        <version>0.3.0</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tributary</groupId>
         <artifactId>tributary-training</artifactId>
         <version>0.3.0</version>
       </dependency>

@@ -26,6 +26,11 @@
       <groupId>io.tributary</groupId>
       <artifactId>tributary-common</artifactId>
     </dependency>
+    <!-- It stands before ND4J, so that its versions win. -->
+    <dependency>
+      <groupId>io.tributary</groupId>
+      <artifactId>tributary-nd4j-libraries</artifactId>
+    </dependency>
     <dependency>
       <groupId>org.nd4j</groupId>
       <artifactId>nd4j-api</artifactId>
@@ -215,6 +220,8 @@
         <artifactId>maven-dependency-plugin</artifactId>
         <configuration>
           <ignoredUnusedDeclaredDependencies combine.children="append">
+            <!-- Only ND4J calls these. -->
+            <ignoredUnusedDeclaredDependency>io.tributary:tributary-nd4j-libraries</ignoredUnusedDeclaredDependency>
             <!-- ND4J's backend and its natives: loaded by name at run time. -->
             <ignoredUnusedDeclaredDependency>org.nd4j:nd4j-native</ignoredUnusedDeclaredDependency>
             <ignoredUnusedDeclaredDependency>org.nd4j:nd4j-cuda-11.6</ignoredUnusedDeclaredDependency>

@@ -2,6 +2,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
@@ -15,11 +16,14 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
 
 /**
  * Says what one archive holds: java -cp 'TREE/lib/*' Contents.java TREE BOM. It writes the build's
- * SBOM without what this archive leaves out, each library's licence, and each file's checksum. A
- * library that the SBOM lacks, or knows no licence of, fails the release.
+ * SBOM without what this archive leaves out and with what its jars have built in, each library's
+ * licence, and each file's checksum. A library that the SBOM lacks, or knows no licence of, fails
+ * the release.
  */
 class Contents {
   public static void main(String[] words) throws Exception {
@@ -56,15 +60,23 @@ class Contents {
     for (JsonNode one : bom.withArray("dependencies")) {
       keep(one.withArray("dependsOn"), other -> kept.contains(other.asText()));
     }
+    for (var jar : jars.entrySet()) {
+      for (JsonNode one :
+          components.valueStream().filter(each -> sha256(each).equals(jar.getValue())).toList()) {
+        addBuiltIn(tree.resolve(jar.getKey()), one, bom);
+      }
+    }
     if (Files.exists(tree.resolve("runtime"))) {
       Properties java = new Properties();
       java.load(Files.newBufferedReader(tree.resolve("runtime/release")));
+      String version = java.getProperty("JAVA_VERSION").replace("\"", "");
       String licence = "GPL-2.0-only WITH Classpath-exception-2.0";
       components
           .addObject()
           .put("type", "platform")
           .put("name", "openjdk")
-          .put("version", java.getProperty("JAVA_VERSION").replace("\"", ""))
+          .put("cpe", "cpe:2.3:a:oracle:openjdk:" + version + ":*:*:*:*:*:*:*")
+          .put("version", version)
           .putArray("licenses")
           .addObject()
           .put("expression", licence);
@@ -76,6 +88,45 @@ class Contents {
     StringBuilder lines = new StringBuilder();
     sums(tree).forEach((file, sum) -> lines.append(sum + "  " + file + "\n"));
     Files.writeString(tree.resolve("SHA256SUMS"), lines);
+  }
+
+  /**
+   * Lists the libraries that a jar says it holds. They stand at the top level, since some scanners
+   * read no nested components.
+   */
+  private static void addBuiltIn(Path jar, JsonNode outer, ObjectNode bom) throws IOException {
+    String outerRef = outer.get("bom-ref").asText();
+    try (ZipFile zip = new ZipFile(jar.toFile())) {
+      for (ZipEntry entry :
+          zip.stream()
+              .filter(each -> each.getName().matches("META-INF/maven/.*/pom\\.properties"))
+              .toList()) {
+        Properties stated = new Properties();
+        stated.load(zip.getInputStream(entry));
+        String group = stated.getProperty("groupId");
+        String name = stated.getProperty("artifactId");
+        String version = stated.getProperty("version");
+        if (outer.get("name").asText().equals(name)) {
+          continue;
+        }
+        String purl = "pkg:maven/" + group + "/" + name + "@" + version;
+        String ref = outerRef + "|" + purl;
+        bom.withArray("components")
+            .addObject()
+            .put("type", "library")
+            .put("bom-ref", ref)
+            .put("group", group)
+            .put("name", name)
+            .put("version", version)
+            .put("description", "Built into " + jar.getFileName())
+            .put("purl", purl);
+        for (JsonNode one : bom.withArray("dependencies")) {
+          if (one.get("ref").asText().equals(outerRef)) {
+            one.<ArrayNode>withArray("dependsOn").add(ref);
+          }
+        }
+      }
+    }
   }
 
   private static void keep(ArrayNode all, Predicate<JsonNode> wanted) {

@@ -11,6 +11,7 @@
       <useTransitiveFiltering>true</useTransitiveFiltering>
       <excludes>
         <exclude>org.nd4j:*</exclude>
+        <exclude>io.tributary:tributary-nd4j-libraries</exclude>
         <exclude>org.deeplearning4j:*</exclude>
         <exclude>org.bytedeco:*</exclude>
         <exclude>ai.djl:*</exclude>
@@ -25,6 +26,7 @@
       <useTransitiveFiltering>true</useTransitiveFiltering>
       <includes>
         <include>org.nd4j:*</include>
+        <include>io.tributary:tributary-nd4j-libraries</include>
         <include>org.deeplearning4j:*</include>
         <include>org.bytedeco:*</include>
         <include>ai.djl:*</include>

@@ -14,7 +14,15 @@ import org.junit.jupiter.api.Test;
 class BillOfMaterialsTest {
   private static final Path ROOT = Path.of("..");
   private static final List<String> LIBRARIES =
-      List.of("common", "certs", "training", "transformer", "client", "coordinator", "simulation");
+      List.of(
+          "common",
+          "certs",
+          "nd4j-libraries",
+          "training",
+          "transformer",
+          "client",
+          "coordinator",
+          "simulation");
 
   @Test
   void listsEveryLibraryInThisVersion() throws IOException {

@@ -2,9 +2,13 @@ package io.tributary.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.tributary.common.store.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.stream.Stream;
 import java.util.zip.ZipFile;
@@ -69,6 +73,47 @@ class DistributionIT {
           .anyMatch(name -> name.startsWith("tributary-coordinator"))
           .noneMatch(name -> name.matches("(nd4j|javacpp|openblas|cuda|deeplearning4j).*"));
     }
+  }
+
+  @Test
+  void theSbomListsTheCurrentLibrariesInsideOfNd4j(@TempDir Path out) throws Exception {
+    assertThat(
+            run(
+                out,
+                "sh",
+                "-ec",
+                "cp -Rs \"$(cd \"$0\" && pwd)\" \"$1/tree\"; \"$JAVA_HOME/bin/java\" -cp \"$0/lib/*\" ../cli/src/main/assembly/Contents.java \"$1/tree\" \"$0/../bom.json\"",
+                DISTRIBUTION.toString(),
+                out.toString()))
+        .isZero();
+    JsonNode components =
+        Json.MAPPER.readTree(out.resolve("tree/sbom.cdx.json").toFile()).get("components");
+    for (String name : List.of("guava", "jackson-databind", "protobuf-java", "snakeyaml")) {
+      List<String> versions =
+          components
+              .valueStream()
+              .filter(one -> one.get("name").asText().equals(name))
+              .map(one -> one.get("version").asText())
+              .toList();
+      assertThat(versions)
+          .as("our own %s, and ND4J's", name)
+          .hasSize(2)
+          .containsOnly(versions.get(0));
+    }
+    assertThat(components.findValuesAsText("bom-ref")).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void aJavaThatHasMissedAnUpdateIsNamed(@TempDir Path jdk) throws Exception {
+    for (int days : new int[] {100, 130}) {
+      Files.writeString(
+          jdk.resolve("release"),
+          "JAVA_VERSION=\"17.0.1\"\nJAVA_VERSION_DATE=\"%s\"\n"
+              .formatted(LocalDate.now(ZoneOffset.UTC).minusDays(days)));
+      assertThat(run(jdk, "../cli/src/main/assembly/check-java", jdk.toString()))
+          .isEqualTo(days > 120 ? 1 : 0);
+    }
+    assertThat(jdk.resolve("said")).content().contains("Java 17.0.1", "security updates");
   }
 
   @Test

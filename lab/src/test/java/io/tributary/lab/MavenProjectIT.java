@@ -50,6 +50,7 @@ class MavenProjectIT {
             "bom",
             "common",
             "certs",
+            "nd4j-libraries",
             "training",
             "compat-transformer",
             "client",
@@ -90,6 +91,17 @@ class MavenProjectIT {
         .containsPattern("visit [01].\\d+\\sbill\\w* [01]")
         .doesNotContain("plain loops");
 
+    assertThat(directory.resolve("messages/target/dependency").toFile().list())
+        .noneMatch(jar -> jar.matches("(guava|jackson|protobuf)-1\\..*"))
+        .filteredOn(jar -> jar.matches("(commons|tributary-nd4j).*"))
+        .isNotEmpty()
+        .allMatch(
+            jar ->
+                Stream.of("lib", "lib/engine")
+                    .anyMatch(
+                        place ->
+                            Files.exists(
+                                Path.of(System.getProperty("tributary.dist"), place, jar))));
     String withoutManifest =
         sh(
             "cd messages; java -cp target/messages.jar io.tributary.examples.messages.Messages predict home/coordinator/runs/messages/models 'Move my appointment'");
