@@ -377,7 +377,9 @@ class PageAccessTest extends ExampleFederation {
       assertThat(audit("north"))
           .contains("steward eve,did:" + did + ",name:patients,job:" + digest);
     }
+    assertThat(run(0, "client page --config ~north.yaml --list")).contains("steward eve  until");
     run(0, "client page --config ~north.yaml --revoke eve");
+    assertThat(run(0, "client page --config ~north.yaml --list")).doesNotContain("eve");
     eve.ask(401, at + "/refuse", "too late");
   }
 }

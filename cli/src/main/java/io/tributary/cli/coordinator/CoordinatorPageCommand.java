@@ -4,7 +4,9 @@ import io.tributary.certs.SiteRegister;
 import io.tributary.cli.Usage;
 import io.tributary.cli.options.CoordinatorQuestion;
 import io.tributary.cli.options.PageCommand;
+import io.tributary.common.access.Accounts;
 import io.tributary.common.access.CertifiedPeople;
+import io.tributary.common.access.Passes;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.tls.PeerIdentity;
@@ -36,8 +38,8 @@ final class CoordinatorPageCommand extends PageCommand {
   public Integer call() {
     if (remote.isAsked(config)) {
       Usage.require(
-          person == null && revoked == null && !viewOnly,
-          "--coordinator makes a link for your own certificate: --person, --revoke and --view-only need --config");
+          person == null && revoked == null && !viewOnly && !list,
+          "--coordinator makes a link for your own certificate: --person, --list, --revoke and --view-only need --config");
       return show(remote.identity(), this::ownLink);
     }
     CoordinatorConfig coordinator = CoordinatorConfig.read(config);
@@ -76,11 +78,26 @@ final class CoordinatorPageCommand extends PageCommand {
                         UserErrorException.usage(
                             "%s knows no person %s: first run `tributary certs issue --operator NAME`, or --auditor or --steward"
                                 .formatted(tls.authority(), OneLine.of(name))));
+    return people(home).code(holder);
+  }
+
+  @Override
+  protected Passes.Rules rules(Path home) {
+    return new Passes.Rules() {
+      @Override
+      public Optional<String> objection(Accounts.Account account) {
+        return people(home).objection(account);
+      }
+    };
+  }
+
+  private CertifiedPeople people(Path home) {
+    CoordinatorConfig.TlsFiles tls = CoordinatorConfig.read(config).tls();
+    SiteRegister register = new SiteRegister(tls.authority(), Clock.systemUTC());
     return new CertifiedPeople(
-            home,
-            TlsMaterial.loadRoot(tls.rootFile()),
-            known -> register.isRevoked(known.certificate().getPublicKey()),
-            Clock.systemUTC())
-        .code(holder);
+        home,
+        TlsMaterial.loadRoot(tls.rootFile()),
+        known -> register.exists() && register.isRevoked(known.certificate().getPublicKey()),
+        Clock.systemUTC());
   }
 }

@@ -3,12 +3,16 @@ package io.tributary.cli.options;
 import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.cli.progress.PageLink;
-import io.tributary.common.access.Accounts;
 import io.tributary.common.access.Passes;
+import io.tributary.common.access.SignIns;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.page.PageServer;
 import io.tributary.common.store.HomeLock;
 import java.nio.file.Path;
+import java.time.Clock;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -38,8 +42,12 @@ public abstract class PageCommand extends Verb {
   @Option(
       names = "--revoke",
       paramLabel = "NAME",
-      description = "Make no link, but end this person's links and sign-ins.")
+      description =
+          "Make no link, but end this person's links and sign-ins at once. Give their name, or the subject that --list shows.")
   protected @Nullable String revoked;
+
+  @Option(names = "--list", description = "Make no link, but list who is signed in.")
+  protected boolean list;
 
   @Option(names = "--open", description = "Also open it in a browser.")
   private boolean open;
@@ -47,18 +55,46 @@ public abstract class PageCommand extends Verb {
   /** Admits a person, and returns the code of their link. */
   protected abstract String admit(Path home, String name);
 
+  /** What else can end a person's access. */
+  protected Passes.Rules rules(Path home) {
+    return new Passes.Rules() {};
+  }
+
   /** Does what was asked, for the page of a home on this machine. */
   protected final int atHome(Path home, Audit audit) {
-    if (person != null || revoked != null) {
+    if (person != null || revoked != null || list) {
       HomeLock.requireOwner(home);
+    }
+    SignIns signIns = new SignIns(home, Clock.systemUTC());
+    if (list) {
+      Usage.require(
+          person == null && revoked == null && !viewOnly && !open,
+          "--list only lists: leave out --person, --revoke, --view-only and --open");
+      List<SignIns.SignIn> all = signIns.list(rules(home));
+      if (all.isEmpty()) {
+        out().println("nobody is signed in");
+      }
+      all.forEach(
+          each ->
+              out()
+                  .printf(
+                      "%s  until %s%n", each.who(), each.until().truncatedTo(ChronoUnit.SECONDS)));
+      return 0;
     }
     if (revoked != null) {
       Usage.require(
           person == null && !viewOnly && !open,
           "--revoke makes no link: leave out --person, --view-only and --open");
-      new Accounts(home).remove(revoked);
+      Set<String> signedOn = signIns.revoke(revoked);
       audit.note(Audit.user(), "revoked-links", "person", revoked);
       out().println("the links and sign-ins of " + revoked + " have ended");
+      for (String who : signedOn) {
+        audit.note(Audit.user(), "revoked-sign-on", "person", who);
+        out()
+            .println(
+                who
+                    + " can sign on again while the provider allows it: end their session there, or take them out of the group");
+      }
       return 0;
     }
     PageServer.requireListening(home);

@@ -13,7 +13,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -60,21 +60,20 @@ public final class Accounts {
   /** Ends all links and passes of a person. */
   public void remove(String name) {
     try {
-      if (!Files.deleteIfExists(file(name))) {
-        String[] names = Objects.requireNonNullElse(directory.toFile().list(), new String[0]);
-        Arrays.sort(names);
-        throw UserErrorException.usage(
-            "%s has no access to this page; %s"
-                .formatted(
-                    name,
-                    names.length == 0
-                        ? "no link was made with --person"
-                        : "these have: " + String.join(", ", names)));
-      }
+      Files.deleteIfExists(file(name));
       DurableFiles.syncDirectory(directory);
     } catch (IOException e) {
       throw unusable(e);
     }
+  }
+
+  List<String> names() {
+    return List.of(Objects.requireNonNullElse(directory.toFile().list(), new String[0]));
+  }
+
+  /** The account on which a person's pass rests, unless it was removed or made anew. */
+  Optional<Account> of(Claim pass) {
+    return find(pass.holder().get(1)).filter(found -> pass.holder().get(2).equals(found.stamp()));
   }
 
   /** A file that cannot be read admits nobody. */

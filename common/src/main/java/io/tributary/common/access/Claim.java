@@ -78,8 +78,11 @@ record Claim(Kind kind, String id, List<String> holder) {
 
   /** Whether a text is the id of a claim that has ended. */
   static boolean isOver(String id, Clock clock) {
-    return id.matches(ID)
-        && clock.millis() >= Long.parseLong(id.split("-", -1)[0], Character.MAX_RADIX);
+    return id.matches(ID) && !clock.instant().isBefore(end(id));
+  }
+
+  static Instant end(String id) {
+    return Instant.ofEpochMilli(Long.parseLong(id.split("-", -1)[0], Character.MAX_RADIX));
   }
 
   /** As the audit names the holder. */

@@ -6,7 +6,6 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.DurableFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
@@ -32,7 +31,6 @@ import org.slf4j.LoggerFactory;
  * HOME/admin-token       for commands on this machine; new at each start, which ends all codes
  *     /page-key          signs the passes, so they outlive a restart
  *     /view-token        a pass that only reads and never expires, for monitors
- *     /page-signed-out/  an empty file for each pass that was ended before its time
  *     /page-links-off    where people sign in, if single sign-on is the only way
  * </pre>
  */
@@ -64,7 +62,7 @@ public final class Passes {
 
   private final String token = newSecret();
   private final String key;
-  private final Path signedOut;
+  private final SignIns signIns;
   private final Accounts accounts;
   private final Rules rules;
   private final @Nullable GroupRoles groups;
@@ -80,7 +78,7 @@ public final class Passes {
   public Passes(Path home, Rules rules, @Nullable GroupRoles groups, Clock clock)
       throws IOException {
     this.groups = groups;
-    this.signedOut = home.resolve("page-signed-out");
+    this.signIns = new SignIns(home, clock);
     this.accounts = new Accounts(home);
     this.rules = rules;
     this.clock = clock;
@@ -91,9 +89,15 @@ public final class Passes {
             "{} is damaged and made anew: browsers must sign in again, and view-token changes",
             file);
       }
+      signIns.forget(any -> true);
       DurableFiles.writeOwnerOnly(file, Claim.bytes(newSecret()));
     }
     this.key = read(file);
+    signIns.forget(
+        claim ->
+            claim.kind() == Claim.Kind.SSO
+                ? groups == null || groups.visitor(claim.holder(), null).isEmpty()
+                : !takesLinks());
     DurableFiles.writeOwnerOnly(home.resolve("admin-token"), Claim.bytes(token));
     DurableFiles.writeOwnerOnly(home.resolve("view-token"), Claim.bytes(Claim.MONITOR.signed(key)));
     if (groups == null || groups.takesLinks()) {
@@ -173,8 +177,10 @@ public final class Passes {
   /** The pass for a person whom the provider has vouched for, if a group gives them a role. */
   public String afterSignOn(ProviderPerson person) throws NotSignedInException {
     GroupRoles known = Objects.requireNonNull(groups);
-    return Claim.until(clock.instant().plus(known.life()), Claim.Kind.SSO, known.holder(person))
-        .signed(key);
+    Claim claim =
+        Claim.until(clock.instant().plus(known.life()), Claim.Kind.SSO, known.holder(person));
+    signIns.add(claim, person.shownName(), person.escapedSubject());
+    return claim.signed(key);
   }
 
   private boolean takesLinks() {
@@ -231,17 +237,41 @@ public final class Passes {
                         new NotSignedInException(
                             null,
                             "sign in by a link, or send the bearer token in the home's admin-token file; to read, that in view-token"));
-    if (Claim.isOver(claim.id(), clock) || !Files.notExists(signedOut.resolve(claim.id()))) {
-      throw new NotSignedInException(
-          claim.who(),
-          "this sign-in has ended: "
-              + (claim.kind() == Claim.Kind.SSO || !takesLinks()
-                  ? "sign in again"
-                  : "open a new link"));
+    if (signIns.hasEnded(claim)) {
+      throw ended(claim);
     }
     if (!takesLinks() && claim.kind() != Claim.Kind.SSO && !isToken(secret)) {
       throw linksAreOff(claim.who());
     }
+    Visitor visitor = holder(claim, address);
+    if (!claim.id().equals(Claim.MONITOR.id()) && !signIns.has(claim)) {
+      if (claim.kind() == Claim.Kind.SSO) {
+        throw ended(claim);
+      }
+      recordLink(claim);
+    }
+    return visitor;
+  }
+
+  /** It is recorded when it is used, so that the list also has the passes of earlier releases. */
+  private void recordLink(Claim claim) {
+    try {
+      signIns.add(claim, claim.kind() == Claim.Kind.PERSON ? claim.holder().get(1) : "", "");
+    } catch (UserErrorException e) {
+      LOG.debug("a sign-in is not listed", e); // a full disk must not shut the operator out
+    }
+  }
+
+  private NotSignedInException ended(Claim claim) {
+    return new NotSignedInException(
+        claim.who(),
+        "this sign-in has ended: "
+            + (claim.kind() == Claim.Kind.SSO || !takesLinks()
+                ? "sign in again"
+                : "open a new link"));
+  }
+
+  private Visitor holder(Claim claim, @Nullable String address) throws NotSignedInException {
     return switch (claim.kind()) {
       case SSO ->
           Optional.ofNullable(groups)
@@ -271,8 +301,7 @@ public final class Passes {
   private Visitor person(Claim claim, @Nullable String address) throws NotSignedInException {
     Accounts.Account account =
         accounts
-            .find(claim.holder().get(1))
-            .filter(found -> claim.holder().get(2).equals(found.stamp()))
+            .of(claim)
             .orElseThrow(
                 () ->
                     new NotSignedInException(
@@ -294,26 +323,10 @@ public final class Passes {
    * Ends a pass for good, and says whether it was one. The two tokens stay, since programs share
    * them.
    */
-  public synchronized boolean signOut(String secret) {
+  public boolean signOut(String secret) {
     Optional<Claim> claim = Claim.verified(secret, key).filter(any -> !any.equals(Claim.MONITOR));
-    if (claim.isEmpty()) {
-      return false;
-    }
-    try {
-      DurableFiles.createOwnerOnlyDirectories(signedOut);
-      DurableFiles.write(signedOut.resolve(claim.get().id()), new byte[0]);
-      try (DirectoryStream<Path> over =
-          Files.newDirectoryStream(
-              signedOut, file -> Claim.isOver(file.getFileName().toString(), clock))) {
-        for (Path file : over) {
-          Files.delete(file);
-        }
-      }
-      return true;
-    } catch (IOException e) {
-      throw UserErrorException.failed(
-          "the sign-out cannot be written (" + OneLine.of(e) + "): check the home's disk", e);
-    }
+    claim.ifPresent(signIns::end);
+    return claim.isPresent();
   }
 
   private boolean isToken(String secret) {

@@ -25,8 +25,12 @@ public record ProviderPerson(String subject, String name, Set<String> groups) {
    * quotes and brackets. No certificate's person has either.
    */
   public String label() {
-    String shown = OneLine.of(name, MAX_NAME_CHARACTERS).replaceAll("[\"`\\p{Ps}\\p{Pe}]", "'");
+    String shown = shownName();
     return (shown.isEmpty() ? "" : '"' + shown + "\" ") + "(sso " + escapedSubject() + ")";
+  }
+
+  String shownName() {
+    return OneLine.of(name, MAX_NAME_CHARACTERS).replaceAll("[\"`\\p{Ps}\\p{Pe}]", "'");
   }
 
   /** Different subjects stay different. */

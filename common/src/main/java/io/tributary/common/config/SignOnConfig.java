@@ -28,7 +28,8 @@ import java.util.regex.Pattern;
  * @param sessionMinutes how long a sign-in lasts; default 480
  * @param url the page as people open it, and so the redirect URI; null for that of {@code
  *     admin.https}, or else the port on loopback
- * @param ca the only roots of the provider's certificates, PEM; null for Java's
+ * @param ca the only roots of the provider's certificates, PEM; null for those of Java and the
+ *     system
  * @param links whether links sign people in too; default true
  */
 public record SignOnConfig(

@@ -1,12 +1,14 @@
 package io.tributary.common.http;
 
 import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.handler.codec.TooLongFrameException;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpContent;
@@ -15,10 +17,13 @@ import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
+import io.tributary.common.store.Json;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -37,7 +42,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   /** For the handshake and the request; and again for taking an answer that is no stream. */
   static final int LIMIT_SECONDS = 10;
 
-  private static final int SMALL_BYTES = 8 << 10;
+  /** It has room for a sign-in provider's answer, which the page sends back as a body. */
+  private static final int SMALL_BYTES = HttpListener.MAX_LINE_BYTES + (1 << 10);
 
   private final Channel channel;
   private final String address;
@@ -77,7 +83,11 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
       return;
     }
     if (part.decoderResult().isFailure()) {
-      refuse(HttpResponseStatus.BAD_REQUEST);
+      refuse(
+          HttpResponseStatus.BAD_REQUEST,
+          part.decoderResult().cause() instanceof TooLongFrameException tooLong
+              ? "the request is too large: " + tooLong.getMessage()
+              : "this is no request of HTTP/1.1");
       return;
     }
     if (part instanceof HttpRequest head) {
@@ -108,7 +118,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     try {
       handleOn(threads, () -> handler.accept(exchange));
     } catch (RejectedExecutionException e) {
-      refuse(HttpResponseStatus.SERVICE_UNAVAILABLE);
+      refuse(HttpResponseStatus.SERVICE_UNAVAILABLE, "too many requests wait: ask again");
     }
   }
 
@@ -132,9 +142,17 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     }
   }
 
-  private void refuse(HttpResponseStatus status) {
-    FullHttpResponse response = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, status);
-    response.headers().set("Content-Length", 0).set("Connection", "close");
+  private void refuse(HttpResponseStatus status, String why) {
+    FullHttpResponse response =
+        new DefaultFullHttpResponse(
+            HttpVersion.HTTP_1_1,
+            status,
+            Unpooled.copiedBuffer(Json.of(Map.of("error", why)), StandardCharsets.UTF_8));
+    response
+        .headers()
+        .set("Content-Type", "application/json")
+        .set("Content-Length", response.content().readableBytes())
+        .set("Connection", "close");
     end(response);
   }
 

@@ -45,6 +45,9 @@ public final class HttpListener implements AutoCloseable {
   /** A browser sends the cookies of every other service on the same host. */
   private static final int MAX_HEADER_BYTES = 32 << 10;
 
+  /** A sign-in provider may send a browser back with a code of several thousand characters. */
+  static final int MAX_LINE_BYTES = 16 << 10;
+
   private final EventLoopGroup loop =
       new MultiThreadIoEventLoopGroup(
           1, new DefaultThreadFactory("page-io", true), NioIoHandler.newFactory());
@@ -121,7 +124,10 @@ public final class HttpListener implements AutoCloseable {
     channel
         .pipeline()
         .addLast(
-            new HttpServerCodec(new HttpDecoderConfig().setMaxHeaderSize(MAX_HEADER_BYTES)),
+            new HttpServerCodec(
+                new HttpDecoderConfig()
+                    .setMaxInitialLineLength(MAX_LINE_BYTES)
+                    .setMaxHeaderSize(MAX_HEADER_BYTES)),
             new HttpServerExpectContinueHandler(),
             connection);
   }

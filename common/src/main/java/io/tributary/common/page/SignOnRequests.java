@@ -110,6 +110,9 @@ final class SignOnRequests {
     }
     if (audit.isDue(who + reason) && audit.admits("single sign-on", List.of(who, reason))) {
       Refusals.note(audit, who, null, address, "POST " + path, code, reason);
+      if (code == 403) {
+        LOG.warn("{} is not signed in: {}", who, reason);
+      }
     }
   }
 }

@@ -2,6 +2,8 @@ package io.tributary.common.signon;
 
 import io.tributary.common.access.NotSignedInException;
 import io.tributary.common.access.ProviderPerson;
+import io.tributary.common.config.OneLine;
+import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -12,7 +14,29 @@ import java.util.stream.Stream;
 
 /** Finds a person's name and groups in a checked ID token, or else in the provider's userinfo. */
 final class PersonClaims {
-  private static final List<String> NAMES = List.of("preferred_username", "email", "name");
+  private static final List<String> NAMES =
+      List.of("preferred_username", "email", "name", "upn", "unique_name");
+
+  /** People type these in themselves. The standard gives each a claim NAME_verified. */
+  private static final List<String> ADDRESSES = List.of("email", "phone_number");
+
+  /** Every ID token may have these, and none holds groups. */
+  private static final Set<String> TECHNICAL =
+      Set.of(
+          "iss",
+          "sub",
+          "aud",
+          "exp",
+          "iat",
+          "nbf",
+          "nonce",
+          "auth_time",
+          "at_hash",
+          "azp",
+          "jti",
+          "sid");
+
+  private static final int MAX_LIST_CHARACTERS = 400;
 
   private final Map<String, Object> token;
   private final Map<String, Object> userInfo;
@@ -37,12 +61,25 @@ final class PersonClaims {
     return new PersonClaims(token, more, groupsClaim);
   }
 
-  boolean hasGroups() {
-    return groups().isPresent();
+  boolean isComplete() {
+    return groups().isPresent()
+        && !name().isEmpty()
+        && (!ADDRESSES.contains(groupsClaim) || isVerified(groups().get()));
   }
 
-  boolean isComplete() {
-    return hasGroups() && !name().isEmpty();
+  /**
+   * The person by the ID token alone. AD FS refuses its userinfo, and firewalls often block Entra
+   * ID's.
+   */
+  ProviderPerson personWithoutUserInfo(IOException failure) throws NotSignedInException {
+    try {
+      return person();
+    } catch (NotSignedInException e) {
+      throw refusal(
+          e.getMessage()
+              + ". Its userinfo did not help: "
+              + Objects.requireNonNullElse(failure.getCause(), failure).getMessage());
+    }
   }
 
   ProviderPerson person() throws NotSignedInException {
@@ -53,17 +90,61 @@ final class PersonClaims {
       throw refusal(
           "the claim " + groupsClaim + " is no list of texts: check admin.sign-on.groups-claim");
     }
-    ProviderPerson person =
-        new ProviderPerson(
-            subject(),
-            name(),
-            listed.stream().map(String.class::cast).collect(Collectors.toUnmodifiableSet()));
+    List<String> trusted =
+        listed.stream().map(String.class::cast).filter(this::isVerified).toList();
+    if (trusted.isEmpty() && !listed.isEmpty()) {
+      throw refusal(
+          "the provider does not say that it has verified the address in the claim "
+              + groupsClaim
+              + ", so that gives no role: verify it there, or have admin.sign-on.groups-claim name groups or roles");
+    }
+    ProviderPerson person = new ProviderPerson(subject(), name(), Set.copyOf(trusted));
     if (subject().isEmpty()
         || person.escapedSubject().length() > ProviderPerson.MAX_SUBJECT_CHARACTERS) {
       throw refusal(
           "the provider's subject is empty or too long, so the audit cannot name this person");
     }
     return person;
+  }
+
+  /** Another claim, such as a user name, may repeat an address that is said to be unverified. */
+  private boolean isVerified(Object group) {
+    boolean verified = !ADDRESSES.contains(groupsClaim);
+    for (Map<String, Object> claims : List.of(token, userInfo)) {
+      for (String address : ADDRESSES) {
+        // Cognito states it as a text, and Entra ID under a name of its own.
+        Object stated =
+            claims.getOrDefault(
+                address + "_verified", address.equals("email") ? claims.get("xms_edov") : null);
+        if (stated != null
+            && claims.get(address) instanceof String own
+            && own.equalsIgnoreCase(group.toString())) {
+          if (!stated.toString().equals("true")) {
+            return false;
+          }
+          verified = true;
+        }
+      }
+    }
+    return verified;
+  }
+
+  private String claimNames() {
+    String names =
+        Stream.of(token, userInfo)
+            .flatMap(claims -> claims.entrySet().stream())
+            .filter(claim -> !TECHNICAL.contains(claim.getKey()))
+            .flatMap(
+                claim ->
+                    claim.getValue() instanceof Map<?, ?> inner
+                        ? inner.keySet().stream().map(key -> claim.getKey() + "." + key)
+                        : Stream.of(claim.getKey()))
+            .distinct()
+            .sorted()
+            .collect(Collectors.joining(", "));
+    return names.isEmpty()
+        ? "no other claims about them"
+        : "the claims " + OneLine.of(names, MAX_LIST_CHARACTERS);
   }
 
   private NotSignedInException withoutGroups() {
@@ -77,7 +158,8 @@ final class PersonClaims {
             ? "the provider has left this person's groups out, because they are too many: have it send only the groups or roles of this application"
             : "the provider names no groups of this person in the claim "
                 + groupsClaim
-                + ", so they have no role on this page: ask whoever runs it");
+                + ", so they have no role on this page: ask whoever runs it to check admin.sign-on.groups-claim. The provider sends "
+                + claimNames());
   }
 
   private NotSignedInException refusal(String why) {

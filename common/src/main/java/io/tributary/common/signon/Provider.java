@@ -47,6 +47,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,6 +72,7 @@ final class Provider {
           JWSAlgorithm.ES512);
 
   private static final int MAX_QUOTE_CHARACTERS = 200;
+  private static final Pattern ERROR_NUMBER = Pattern.compile("(?:AADSTS|AADB2C|MSIS)\\d{3,8}");
 
   private final SignOnConfig config;
   private final ClientID client;
@@ -162,9 +164,7 @@ final class Provider {
       try {
         claims = claims.with(userInfo(description, tokens));
       } catch (IOException e) {
-        if (!claims.hasGroups()) { // else only the readable name is lost
-          throw e;
-        }
+        return claims.personWithoutUserInfo(e);
       }
     }
     return claims.person();
@@ -184,15 +184,18 @@ final class Provider {
     // Neither the answer nor the parser's words are quoted: they may hold a token or the secret.
     if (!response.indicatesSuccess()) {
       String error = Objects.toString(ErrorObject.parse(response).getCode(), "");
+      String number = errorNumber(Objects.toString(response.getBody(), ""));
       if (error.equals("invalid_grant")) {
-        throw refusal("the provider does not accept the code (invalid_grant): sign in again");
+        throw refusal(
+            "the provider does not accept the code (invalid_grant): sign in again" + number);
       }
       throw unusable(
           error.equals("invalid_client")
-              ? "it does not accept admin.sign-on.client with admin.sign-on.secret-file"
+              ? "it does not accept admin.sign-on.client with admin.sign-on.secret-file" + number
               : "its token endpoint answers with HTTP "
                   + response.getStatusCode()
-                  + (error.matches("[a-z_]{1,30}") ? " and " + error : ""));
+                  + (error.matches("[a-z_]{1,30}") ? " and " + error : "")
+                  + number);
     }
     OIDCTokens tokens;
     try {
@@ -204,6 +207,16 @@ final class Provider {
       throw unusable("its token endpoint gives no ID token");
     }
     return tokens;
+  }
+
+  /** A sentence with the number under which Microsoft explains an error; empty without one. */
+  static String errorNumber(String description) {
+    return ERROR_NUMBER
+        .matcher(description)
+        .results()
+        .findFirst()
+        .map(found -> ". The provider's error number is " + found.group())
+        .orElse("");
   }
 
   private ClientAuthentication login(OIDCProviderMetadata description, Secret known) {
@@ -273,7 +286,9 @@ final class Provider {
   }
 
   private IOException unusable(String why) {
-    return new IOException("the sign-in provider " + config.issuer() + " cannot be used: " + why);
+    return new IOException(
+        "the sign-in provider " + config.issuer() + " cannot be used: " + why,
+        new IOException(why));
   }
 
   private static NotSignedInException refusal(String why) {

@@ -11,6 +11,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.runtime.Daemons;
 import io.tributary.common.signon.Attempts.Attempt;
 import io.tributary.common.system.Proxies;
+import io.tributary.common.tls.OuterTls;
 import io.tributary.common.tls.PemFiles;
 import java.io.IOException;
 import java.net.URI;
@@ -95,7 +96,7 @@ public final class SingleSignOn implements AutoCloseable {
             config.secretFile() == null ? null : secret(Path.of(config.secretFile())),
             new ProviderHttp(
                 new Proxies(environment),
-                config.ca() == null ? List.of() : roots(Path.of(config.ca())),
+                config.ca() == null ? OuterTls.systemRoots() : roots(Path.of(config.ca())),
                 REQUEST_LIMIT));
     threads.allowCoreThreadTimeOut(true);
     threads.execute(this::probe);
@@ -185,7 +186,8 @@ public final class SingleSignOn implements AutoCloseable {
           null,
           "the provider has not signed you in"
               + (KNOWN_ERRORS.contains(error) ? " (" + error + ")" : "")
-              + ": try again, or ask whoever runs it");
+              + ": try again, or ask whoever runs it"
+              + Provider.errorNumber(parameter(answer, "error_description")));
     }
     ProviderPerson person = provider.person(attempt, code, parameter(answer, "iss"));
     String pass = passes.afterSignOn(person);

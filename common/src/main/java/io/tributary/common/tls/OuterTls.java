@@ -59,16 +59,21 @@ public final class OuterTls {
 
   private static synchronized SslContext ofSystem() {
     if (ofSystem == null) {
-      List<X509Certificate> all = new ArrayList<>(ofJava());
-      SYSTEM_BUNDLES.stream()
-          .filter(any -> System.getProperty("javax.net.ssl.trustStore") == null) // a stated choice
-          .map(Path::of)
-          .filter(file -> Files.isReadable(file) && file.toFile().length() > 0)
-          .findFirst()
-          .ifPresent(file -> all.addAll(bundle(file)));
-      ofSystem = trusting(all);
+      ofSystem = trusting(systemRoots());
     }
     return ofSystem;
+  }
+
+  /** The authorities that Java or the operating system trusts. */
+  public static List<X509Certificate> systemRoots() {
+    List<X509Certificate> all = new ArrayList<>(ofJava());
+    SYSTEM_BUNDLES.stream()
+        .filter(any -> System.getProperty("javax.net.ssl.trustStore") == null) // a stated choice
+        .map(Path::of)
+        .filter(file -> Files.isReadable(file) && file.toFile().length() > 0)
+        .findFirst()
+        .ifPresent(file -> all.addAll(bundle(file)));
+    return all.stream().distinct().toList();
   }
 
   private static List<X509Certificate> ofJava() {

@@ -213,4 +213,37 @@ class GroupRolesTest {
                 SignOnChecks.atSite(read(site.replace("steward", "viewer, studies: [a]")), 1, null))
         .hasMessageContaining("belongs to a coordinator's file only");
   }
+
+  @ParameterizedTest
+  @CsvSource({"ada", "ADA", "7", "Lovelace"})
+  void aRevocationEndsAllSignInsOfOnePersonAndOutlivesARestart(String named) throws IOException {
+    Passes passes = start(FILE, 0);
+    SignIns signIns = new SignIns(home, Clock.systemUTC());
+    List<String> hers =
+        List.of(
+            passes.afterSignOn(ada("all")),
+            passes.afterSignOn(new ProviderPerson("7", "Lovelace", Set.of("all"))));
+    String his = passes.afterSignOn(new ProviderPerson("8", "adam", Set.of("staff")));
+    assertThatThrownBy(() -> signIns.revoke("../ad"))
+        .hasMessageContainingAll("nothing was revoked", "(sso 7)");
+    assertThat(signIns.revoke(named)).hasSize(2);
+    for (Passes page : List.of(passes, start(FILE, 0))) {
+      hers.forEach(
+          pass ->
+              assertThatThrownBy(() -> page.visitor(pass, null)).hasMessageContaining("has ended"));
+      assertThat(signIns.list(new Passes.Rules() {}))
+          .map(SignIns.SignIn::who)
+          .containsExactly(page.visitor(his, null).who());
+    }
+    var unused = start(FILE + "session-minutes: 5", 0);
+    assertThat(signIns.list(new Passes.Rules() {})).isEmpty();
+  }
+
+  @Test
+  void aSignOnThatNobodyCouldRevokeDoesNotCount() throws IOException {
+    Passes passes = start(FILE, 0);
+    String pass = passes.afterSignOn(ada("all"));
+    Files.writeString(home.resolve("page-signed-in").resolve(pass.split("\\.", -1)[1]), "{}");
+    assertThatThrownBy(() -> passes.visitor(pass, null)).hasMessageContaining("sign in again");
+  }
 }

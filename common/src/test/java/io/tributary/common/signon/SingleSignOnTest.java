@@ -345,4 +345,49 @@ class SingleSignOnTest {
     assertThatThrownBy(() -> attempts.resume("9" + late.secret(), late.state()))
         .hasMessageContaining("wrong state");
   }
+
+  @Test
+  void microsoftsProvidersAreUnderstoodOrExplained() throws Exception {
+    start("");
+    provider.answer("/userinfo", 401, "");
+    assertThat(signIn(Map.of("upn", "Ada", "groups", "ops"))).isEqualTo(SIGNED_IN);
+    assertThat(signIn(Map.of("unique_name", "Ada", "groups", "ops"))).isEqualTo(SIGNED_IN);
+    assertThat(signIn(Map.of("group", "ops", "realm", Map.of("roles", "private"))))
+        .contains("sends the claims group, realm.roles.")
+        .doesNotContain("cannot be used", "private");
+    JsonNode begun = begin();
+    provider.issue(provider.signed(provider.claims(begun.path("url").asText(), ADA)));
+    String code = "code=" + "c".repeat(15_000);
+    assertThat(
+            http.send(to("?" + code).build(), HttpResponse.BodyHandlers.discarding()).statusCode())
+        .isEqualTo(200);
+    assertThat(finish(begun, "&" + code).asText()).startsWith("sso.");
+    assertThat(ask(to("?" + code + code).build()).toString()).contains("too large");
+    provider.answer(
+        "/token",
+        401,
+        Map.of("error", "invalid_client", "error_description", "AADSTS7000222: hush"));
+    assertThat(finish(begin(), "&code=c").toString())
+        .contains("AADSTS7000222")
+        .doesNotContain("hush");
+    assertThat(finish(begin(), "&error=x&error_description=MSIS9605+hush").toString())
+        .contains("MSIS9605")
+        .doesNotContain("hush");
+  }
+
+  @Test
+  void onlyAVerifiedAddressGivesARole() throws Exception {
+    start("groups-claim: email");
+    String refused = "does not say that it has verified";
+    assertThat(signIn(Map.of("email", "ops"))).contains(refused);
+    assertThat(signIn(Map.of("email", "ops", "email_verified", false))).contains(refused);
+    assertThat(signIn(Map.of("email", "ops", "email_verified", "true"))).startsWith("operator");
+    provider.answer("/userinfo", 200, Map.of("sub", "7", "email", "other", "email_verified", true));
+    assertThat(signIn(Map.of("email", "ops"))).contains(refused);
+    provider.answer("/userinfo", 200, Map.of("sub", "7", "email", "ops", "email_verified", true));
+    assertThat(signIn(Map.of("email", "ops"))).startsWith("operator");
+    start("groups-claim: preferred_username");
+    assertThat(signIn(Map.of("preferred_username", "ops", "email", "ops", "email_verified", false)))
+        .contains(refused);
+  }
 }
