@@ -959,9 +959,18 @@ class Federation:
     Federation("https://HOST:7443", identity=DIR) with the directory of `tributary certs issue --operator NAME`;
     by default $TRIBUTARY_IDENTITY, or ~/.tributary. On its machine also Federation("http://127.0.0.1:7444", token=…),
     with config=, the coordinator's YAML file, to submit jobs with `model.from`.
+    The URL may also be an ingress's. If your own CA has signed that proxy's certificate, name its file by https_ca=.
     """
 
-    def __init__(self, url, identity=None, token=None, config: "str | os.PathLike[str] | None" = None):
+    def __init__(
+        self,
+        url,
+        identity=None,
+        token=None,
+        config: "str | os.PathLike[str] | None" = None,
+        https_ca: "str | os.PathLike[str] | None" = None,
+    ):
+        self._remote = None
         self.url, parts = url, urllib.parse.urlsplit(url)
         self._headers = {"Authorization": f"Bearer {token.strip()}"} if token else {}
         if parts.scheme == "https" and parts.hostname:
@@ -976,6 +985,10 @@ class Federation:
             tls.set_alpn_protocols(["http/1.1"])
             self._dial = functools.partial(http.client.HTTPSConnection, parts.hostname, parts.port or 7443, context=tls)
             self._options = [f"--coordinator={parts.netloc}", f"--identity={own.resolve()}"]
+            if not _IS_COPY:
+                from ._remote import Remote
+
+                self._remote = Remote(parts, tls, https_ca)
         elif parts.scheme == "http" and parts.hostname in ("127.0.0.1", "localhost", "::1"):
             self._dial = functools.partial(http.client.HTTPConnection, parts.hostname, parts.port or 7444)
             self._options = [f"--config={Path(config).resolve()}"] if config else []
@@ -985,24 +998,25 @@ class Federation:
     def _ask(self, method, *path, body=None):
         target = "/v1/" + "/".join(urllib.parse.quote(str(part), safe="") for part in path)
         try:
-            with contextlib.closing(self._dial(timeout=_ANSWER_SECONDS)) as connection:
-                connection.request(method, target, body and body.encode(), self._headers)
-                response = connection.getresponse()
-                answer = json.load(response)
-                if response.status == 503:
-                    raise ConnectionError(answer["error"])
+            ask = self._remote.ask if self._remote else self._ask_once
+            status, content = ask(method, target, body and body.encode())
+            answer = json.loads(content)
+            if status == 503:
+                raise ConnectionError(answer["error"])
         except (OSError, ValueError, http.client.HTTPException) as failure:
             advice = "does it run, and is the identity its own?"
-            parts = urllib.parse.urlsplit(self.url)
-            if parts.scheme == "https" and (parts.path.strip("/") or parts.port in (None, 443)):
-                advice += (
-                    " Federation needs the coordinator's own port, by default 7443, and cannot pass an HTTPS ingress."
-                    " The commands can: tributary job list --coordinator URL"
-                )
+            if _IS_COPY and self.url.startswith("https"):
+                advice += f" An ingress {_NEEDS_PACKAGE}"
             raise Error(f"no answer from {self.url} ({failure}): {advice}") from failure
-        if response.status >= 300:
-            raise Error(f"{answer['error']} (status {response.status})")
+        if status >= 300:
+            raise Error(f"{answer['error']} (status {status})")
         return answer
+
+    def _ask_once(self, method: str, target: str, body: Optional[bytes]) -> "tuple[int, bytes]":
+        with contextlib.closing(self._dial(timeout=_ANSWER_SECONDS)) as connection:
+            connection.request(method, target, body, self._headers)
+            response = connection.getresponse()
+            return response.status, response.read()
 
     def jobs(self):
         """A dict for each job, oldest first."""
@@ -1088,11 +1102,18 @@ class Federation:
                 f"a job with model.from cannot go to {self.url} by the token alone: give Federation the coordinator's"
                 " YAML file as config=, or its https:// address and an identity"
             )
-        others = os.environ.get("NO_PROXY") or os.environ.get("no_proxy")  # the hub may need a proxy
-        direct = ",".join(filter(None, [others, urllib.parse.urlsplit(self.url).hostname]))
+        options, environment = self._options, _environment()
+        if self._remote:
+            self.jobs()  # finds out whether the URL is an ingress's
+        if self._remote and (ingress := self._remote.ingress_options()):
+            options = [*ingress, *options[1:]]
+        else:
+            others = os.environ.get("NO_PROXY") or os.environ.get("no_proxy")  # the hub may need a proxy
+            direct = ",".join(filter(None, [others, urllib.parse.urlsplit(self.url).hostname]))
+            environment.update(NO_PROXY=direct, no_proxy=direct)
         done = subprocess.run(
-            [_command(), "job", "submit", f"--job={file}", "--output=json", *self._options],
-            env={**_environment(), "NO_PROXY": direct, "no_proxy": direct},
+            [_command(), "job", "submit", f"--job={file}", "--output=json", *options],
+            env=environment,
             stdin=subprocess.DEVNULL,
             capture_output=True,
             encoding="utf-8",

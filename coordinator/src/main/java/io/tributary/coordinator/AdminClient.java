@@ -5,7 +5,6 @@ import static io.tributary.common.config.UserErrorException.failed;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.netty.handler.ssl.SslContext;
 import io.tributary.common.analysis.result.TableOne.Part;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.base.CachedStarts;
@@ -27,9 +26,9 @@ import io.tributary.common.tls.SiteName;
 import io.tributary.common.tls.TlsContexts;
 import io.tributary.common.tls.TlsMaterial;
 import io.tributary.common.tls.TlsProvider;
+import io.tributary.common.wire.RemoteAdmin;
 import io.tributary.common.wire.Route;
 import io.tributary.common.wire.SiteCheck;
-import io.tributary.common.wire.WireClient;
 import io.tributary.coordinator.internal.housekeeping.JobFetch;
 import io.tributary.coordinator.internal.housekeeping.ModelSource;
 import io.tributary.coordinator.job.JobStatus;
@@ -59,11 +58,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -85,7 +84,13 @@ public final class AdminClient implements JobReader {
   private static final String NO_HISTORIES = "the coordinator keeps no histories";
   private static final byte[] NOTHING = {};
 
+  /** Posting these twice does no harm. A piece of an upload names its place. */
+  private static final Pattern REPEATABLE =
+      Pattern.compile(
+          "/v1/(check|choice|histories|links|models|(bases|weights)(/.*)?|jobs/[^/]+/(fetch|files/.*))");
+
   private final Path home; // on another machine: the person's directory
+  private final RemoteAdmin remote; // null on this machine
   private final Route route; // null on this machine
 
   /** Asks the coordinator that runs in a home. */
@@ -97,6 +102,15 @@ public final class AdminClient implements JobReader {
   public AdminClient(Route route, Path identity) {
     this.route = route;
     this.home = identity;
+    this.remote =
+        route == null
+            ? null
+            : new RemoteAdmin(
+                route,
+                () ->
+                    TlsContexts.forSite(
+                        TlsMaterial.loadPerson(identity, Clock.systemUTC()),
+                        TlsProvider.preferred()));
   }
 
   /** A page of the coordinator's audit, or of its authority's. */
@@ -468,23 +482,17 @@ public final class AdminClient implements JobReader {
   }
 
   private JsonNode askRemote(String method, String path, byte[] content) {
-    SslContext tls =
-        TlsContexts.forSite(
-            TlsMaterial.loadPerson(home, Clock.systemUTC()), TlsProvider.preferred());
-    try (WireClient wire = new WireClient(Clock.systemUTC())) {
-      PageServer.Answer answer = wire.http(route, tls, method, path, content).join();
+    try {
+      PageServer.Answer answer =
+          remote.ask(
+              method, path, content, method.equals("GET") || REPEATABLE.matcher(path).matches());
       JsonNode body = Json.MAPPER.readTree(answer.body());
       if (answer.code() / 100 != 2) {
         throw said(path, answer.code(), body);
       }
       return body;
-    } catch (CompletionException | IOException e) {
-      throw failed(
-          "no answer from "
-              + route
-              + ": "
-              + OneLine.of(e.getCause() == null ? e : e.getCause()).replace("this site's", "your"),
-          e);
+    } catch (IOException e) {
+      throw failed("no answer from " + route + ": " + e.getMessage(), e);
     }
   }
 

@@ -15,6 +15,8 @@ import io.tributary.common.model.NewModelDirectory;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.tls.PemFiles;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.wire.Route;
+import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.CoordinatorServer;
 import io.tributary.coordinator.job.JobSummary;
@@ -24,6 +26,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -32,8 +35,10 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -291,5 +296,83 @@ class IngressIT {
     assertThat(run(1, "job list" + REMOTE)).contains("does not pass WebSockets");
     nginx.start(nginx.server().replaceAll("proxy_set_header X-Forwarded-For.*", ""));
     assertThat(run(1, doctor)).contains("last entry of X-Forwarded-For");
+  }
+
+  @Test
+  void anUploadKeepsOneConnectionAndGoesOnAfterACutAndARestart() throws Exception {
+    TransformerConfig model = new TransformerConfig(256, 256, 2, 2, 1024, 48);
+    String unusedDigest =
+        NewModelDirectory.write(
+            directory.resolve("base"),
+            "base",
+            0,
+            model,
+            InitialWeights.create(model.layout(), 1),
+            Map.of());
+    Files.writeString(
+        directory.resolve("job.yaml"),
+        "{name: cut, sites: [north], model: {from: base, context-length: 48}}");
+    FaultyLink link = FaultyLink.to(nginx.port);
+    open.push(link);
+    link.cutAt(List.of(1_500_000L));
+    link.holdAt(4_000_000);
+    CompletableFuture<String> submitted =
+        CompletableFuture.supplyAsync(
+            () ->
+                run(
+                    0,
+                    "job submit --job ~job.yaml"
+                        + REMOTE.replace(
+                            "URL", "https://localhost:" + link.port() + "/tributary")));
+    await(() -> submitted.isDone() || link.upBytes() >= 4_000_000 - (16 << 10));
+    assertThat(link.cuts()).isOne();
+    assertThat(link.connections()).isEqualTo(2);
+    coordinator.close();
+    link.flow();
+    await(() -> nginx.log().contains("Connection refused"));
+    startCoordinator("pki", url);
+    assertThat(submitted.get()).contains("cut");
+  }
+
+  @Test
+  void aKeptConnectionEndsWithItsCertificate() {
+    AdminClient ada =
+        new AdminClient(
+            Route.to(url).trusting(directory.resolve("nginx/ca.pem")),
+            directory.resolve("pki/people/ada"));
+    assertThat(ada.jobs()).isEmpty();
+    run(0, "certs revoke --dir ~pki --person ada");
+    assertThatThrownBy(ada::jobs).hasMessageContaining("is revoked");
+  }
+
+  @Test
+  void pythonRunsAJobThroughItAndOutlastsACut() throws Exception {
+    run(0, invite("north", " --dir ~pki") + TABLE + CA);
+    start("north");
+    FaultyLink link = FaultyLink.to(nginx.port);
+    open.push(link);
+    link.cutAt(List.of(10_000L));
+    String script =
+        """
+        import pathlib, sys, tributary
+        federation = tributary.Federation(sys.argv[1], sys.argv[2] + "/pki/people/ada", https_ca=sys.argv[2] + "/nginx/ca.pem")
+        assert not any(federation.jobs() for _ in range(100))
+        job = pathlib.Path(sys.argv[2], "job.yaml")
+        job.write_text(open("../examples/patients/job.yaml").read().replace("cohort: 2", "cohort: 1") + "# long\\n" * 10000)
+        print("AUC", federation.follow(federation.submit(job))["auc"][-1] > 0.6)
+        """;
+    ProcessBuilder python =
+        new ProcessBuilder(
+                System.getenv().getOrDefault("TRIBUTARY_TEST_PYTHON", "/usr/bin/python3"),
+                "-Bc",
+                script,
+                "https://localhost:" + link.port() + "/tributary",
+                directory.toString())
+            .redirectErrorStream(true);
+    python.environment().put("PYTHONPATH", "../python");
+    assertThat(new String(python.start().getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+        .endsWith("AUC True\n");
+    assertThat(link.cuts()).isOne();
+    assertThat(link.connections()).isEqualTo(2);
   }
 }

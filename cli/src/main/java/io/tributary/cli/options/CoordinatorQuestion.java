@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -63,6 +64,8 @@ public abstract class CoordinatorQuestion extends Verb {
             "With --coordinator: your certificate's directory. Default: TRIBUTARY_IDENTITY, or ~/.tributary.")
     private Path identity;
 
+    private @Nullable AdminClient client;
+
     @Option(
         names = "--https-ca",
         paramLabel = "FILE",
@@ -89,8 +92,12 @@ public abstract class CoordinatorQuestion extends Verb {
           Files.exists(identity.resolve(CertificateFiles.PERSON)),
           "%s has no %s: name the directory of `tributary certs issue --operator NAME` by --identity"
               .formatted(identity, CertificateFiles.PERSON));
-      return new AdminClient(
-          Route.to(address).trusting(httpsCa).through(null, System.getenv()), identity);
+      if (client == null) {
+        client =
+            new AdminClient(
+                Route.to(address).trusting(httpsCa).through(null, System.getenv()), identity);
+      }
+      return client;
     }
   }
 }

@@ -3,15 +3,11 @@ package io.tributary.common.wire;
 import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
-import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
-import io.netty.handler.codec.http.DefaultFullHttpRequest;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.FullHttpResponse;
-import io.netty.handler.codec.http.HttpClientCodec;
-import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpObjectAggregator;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpServerCodec;
@@ -28,14 +24,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * The admin API on the sites' port, both ends: one request of HTTP for each connection, within the
- * time of a handshake.
+ * The coordinator's end of the admin API on the sites' port. A request has the time of a handshake.
+ * A connection serves one, unless a person asks to keep it, as {@link AdminChannel} does.
  */
 public final class AdminHttp {
   /** Most bytes that a person may send at once: a piece of a base model. */
   public static final int MAX_REQUEST_BYTES = 1 << 20;
 
-  private static final int MAX_ANSWER_BYTES = 32 << 20;
+  /** Tells the session that a kept connection is in use, so that its time begins anew. */
+  record InUse() {}
 
   private AdminHttp() {}
 
@@ -64,6 +61,8 @@ public final class AdminHttp {
     private final String address;
     private PeerIdentity peer;
     private boolean asked;
+    private boolean answering;
+    private boolean keep;
 
     Serving(
         Function<Request, CompletableFuture<Answer>> api,
@@ -97,10 +96,20 @@ public final class AdminHttp {
 
     @Override
     protected void channelRead0(ChannelHandlerContext context, FullHttpRequest request) {
-      if (asked) {
+      if (answering) {
+        keep = false; // requests are not queued
         return;
       }
       asked = true;
+      answering = true;
+      // HTTP's default does not count, since scripts may read an answer until its connection ends.
+      keep =
+          peer instanceof PeerIdentity.Person
+              && request.decoderResult().isSuccess()
+              && request.headers().containsValue("Connection", "keep-alive", true);
+      if (keep) {
+        context.fireUserEventTriggered(new InUse());
+      }
       context.channel().config().setAutoRead(false);
       var unused =
           (request.decoderResult().isSuccess()
@@ -114,25 +123,39 @@ public final class AdminHttp {
                           request.headers().size() <= 2))
                   : CompletableFuture.completedFuture(
                       Answer.error(400, "this is no request of HTTP/1.1")))
-              .thenAccept(
-                  answer -> {
-                    if (answer.code() != 401 && answer.code() != 403) {
-                      share.opened();
-                    }
-                    FullHttpResponse response =
-                        new DefaultFullHttpResponse(
-                            HttpVersion.HTTP_1_1,
-                            HttpResponseStatus.valueOf(answer.code()),
-                            Unpooled.wrappedBuffer(answer.body().getBytes(StandardCharsets.UTF_8)));
-                    response
-                        .headers()
-                        .set("Content-Type", answer.type())
-                        .set("Content-Length", response.content().readableBytes())
-                        .set("Connection", "close");
-                    Optional.ofNullable(answer.allow())
-                        .ifPresent(methods -> response.headers().set("Allow", methods));
-                    context.writeAndFlush(response).addListener(ChannelFutureListener.CLOSE);
-                  });
+              .thenAcceptAsync(answer -> send(context, answer), context.executor());
+    }
+
+    private void send(ChannelHandlerContext context, Answer answer) {
+      if (answer.code() == 401 || answer.code() == 403) {
+        keep = false;
+      } else {
+        share.opened();
+      }
+      FullHttpResponse response =
+          new DefaultFullHttpResponse(
+              HttpVersion.HTTP_1_1,
+              HttpResponseStatus.valueOf(answer.code()),
+              Unpooled.wrappedBuffer(answer.body().getBytes(StandardCharsets.UTF_8)));
+      response
+          .headers()
+          .set("Content-Type", answer.type())
+          .set("Content-Length", response.content().readableBytes())
+          .set("Connection", keep ? "keep-alive" : "close");
+      Optional.ofNullable(answer.allow())
+          .ifPresent(methods -> response.headers().set("Allow", methods));
+      context
+          .writeAndFlush(response)
+          .addListener(
+              written -> {
+                if (keep && written.isSuccess()) {
+                  answering = false;
+                  context.fireUserEventTriggered(new InUse());
+                  context.channel().config().setAutoRead(true);
+                } else {
+                  var unused = context.close();
+                }
+              });
     }
 
     @Override
@@ -145,62 +168,6 @@ public final class AdminHttp {
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
       context.fireExceptionCaught(new IOException(cause));
-    }
-  }
-
-  /** Sends its request when the coordinator has proved who it is. */
-  static final class Asking extends SimpleChannelInboundHandler<FullHttpResponse> {
-    private final Request request;
-    private final CompletableFuture<Answer> answer;
-
-    Asking(Request request, CompletableFuture<Answer> answer) {
-      this.request = request;
-      this.answer = answer;
-    }
-
-    @Override
-    public void handlerAdded(ChannelHandlerContext context) {
-      context.pipeline().get(PeerGate.class).takeHttp();
-      context
-          .pipeline()
-          .addBefore(context.name(), null, new HttpObjectAggregator(MAX_ANSWER_BYTES))
-          .replace(FrameDecoder.class, null, new HttpClientCodec());
-    }
-
-    @Override
-    public void userEventTriggered(ChannelHandlerContext context, Object event) {
-      if (event instanceof PeerGate.Opened) {
-        FullHttpRequest http =
-            new DefaultFullHttpRequest(
-                HttpVersion.HTTP_1_1,
-                HttpMethod.valueOf(request.method()),
-                request.path(),
-                Unpooled.wrappedBuffer(request.body().toByteArray()));
-        http.headers().set("Host", request.address()).set("Content-Length", request.body().size());
-        if (!request.bare()) {
-          http.headers().set("Accept", "application/json");
-        }
-        var unused = context.writeAndFlush(http);
-      } else if (event instanceof PeerGate.Refused refused) {
-        context
-            .executor()
-            .execute(() -> answer.completeExceptionally(new IOException(refused.reason())));
-      }
-    }
-
-    @Override
-    protected void channelRead0(ChannelHandlerContext context, FullHttpResponse response) {
-      answer.complete(
-          new Answer(
-              response.status().code(),
-              response.headers().get("Content-Type"),
-              response.content().toString(StandardCharsets.UTF_8),
-              null));
-    }
-
-    @Override
-    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-      answer.completeExceptionally(cause);
     }
   }
 }

@@ -8,7 +8,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.UnknownHostException;
-import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -29,16 +28,26 @@ final class ForwardedAddress extends SocketAddress {
   }
 
   /**
-   * Reads the last entry of X-Forwarded-For, which the proxy has added. The caller may have written
-   * all entries before it. No name is looked up.
+   * Reads X-Forwarded-For from its end, past the trusted proxies, each of which vouches for the
+   * entry before its own. The caller may have written all earlier ones. No name is looked up.
    */
-  static Optional<ForwardedAddress> in(HttpHeaders headers) {
-    List<String> lines = headers.getAll("X-Forwarded-For");
-    String line = lines.isEmpty() ? "" : lines.get(lines.size() - 1);
-    String last = line.substring(line.lastIndexOf(',') + 1).strip();
-    Matcher withPort = WITH_PORT.matcher(last);
+  static Optional<ForwardedAddress> in(HttpHeaders headers, TrustedProxies proxies) {
+    String[] entries = String.join(",", headers.getAll("X-Forwarded-For")).split(",", -1);
+    Optional<ForwardedAddress> caller = Optional.empty();
+    for (int i = entries.length - 1; i >= 0; i--) {
+      Optional<ForwardedAddress> entry = parse(entries[i].strip());
+      caller = entry.isPresent() ? entry : caller;
+      if (entry.isEmpty() || !proxies.include(new InetSocketAddress(entry.get().ip, 0))) {
+        break;
+      }
+    }
+    return caller;
+  }
+
+  private static Optional<ForwardedAddress> parse(String entry) {
+    Matcher withPort = WITH_PORT.matcher(entry);
     byte[] ip =
-        NetUtil.createByteArrayFromIpAddressString(withPort.matches() ? withPort.group(1) : last);
+        NetUtil.createByteArrayFromIpAddressString(withPort.matches() ? withPort.group(1) : entry);
     try {
       // This makes ::ffff:a.b.c.d an IPv4 address. As IPv6, all such callers would share one /64.
       return Optional.of(new ForwardedAddress(InetAddress.getByAddress(ip)));

@@ -112,7 +112,7 @@ final class IngressAcceptor {
       boolean upgrades =
           headers.containsValue(HttpHeaderNames.UPGRADE, HttpHeaderValues.WEBSOCKET, true)
               && headers.containsValue(HttpHeaderNames.CONNECTION, HttpHeaderValues.UPGRADE, true);
-      Optional<ForwardedAddress> caller = ForwardedAddress.in(headers);
+      Optional<ForwardedAddress> caller = ForwardedAddress.in(headers, proxies);
       if (request.decoderResult().isFailure()) {
         refuse(IngressAnswer.MALFORMED);
       } else if (!headers.contains(HttpHeaderNames.SEC_WEBSOCKET_KEY)) {

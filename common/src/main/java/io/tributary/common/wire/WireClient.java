@@ -212,19 +212,14 @@ public final class WireClient implements AutoCloseable {
   /** Asks the admin API, with a person's context. */
   public CompletableFuture<PageServer.Answer> http(
       Route route, SslContext tls, String method, String path, byte[] body) {
-    CompletableFuture<PageServer.Answer> answer = new CompletableFuture<>();
-    dial(
-        route,
-        tls,
-        WireLimits.DEFAULT,
-        decoder ->
-            new AdminHttp.Asking(
-                new AdminHttp.Request(
-                    null, route.authority(), method, path, ByteString.copyFrom(body), false),
-                answer),
-        answer);
+    return openAdmin(route, tls).thenCompose(channel -> channel.ask(method, path, body, false));
+  }
+
+  CompletableFuture<AdminChannel> openAdmin(Route route, SslContext tls) {
+    CompletableFuture<AdminChannel> opened = new CompletableFuture<>();
+    dial(route, tls, WireLimits.DEFAULT, decoder -> new AdminChannel(route, opened), opened);
     int steps = route.isIngress() ? 3 : 2;
-    return answer.orTimeout(
+    return opened.orTimeout(
         steps * WireLimits.DEFAULT.handshakeTimeoutMillis(), TimeUnit.MILLISECONDS);
   }
 

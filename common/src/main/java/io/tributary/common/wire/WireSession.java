@@ -100,9 +100,13 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
   public void handlerAdded(ChannelHandlerContext added) {
     context = added;
     outbound = new Outbound(added, limits, budget);
+    startHandshakeTimer();
+  }
+
+  private void startHandshakeTimer() {
     long millis = limits.handshakeTimeoutMillis();
     Runnable late = () -> end("did not finish TLS and hello within " + Durations.ofMillis(millis));
-    timer = added.executor().schedule(late, millis, TimeUnit.MILLISECONDS);
+    timer = context.executor().schedule(late, millis, TimeUnit.MILLISECONDS);
   }
 
   @Override
@@ -128,6 +132,9 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
       timer =
           ctx.executor()
               .schedule(late, WireLimits.GUEST_MILLIS - usedMillis, TimeUnit.MILLISECONDS);
+    } else if (event instanceof AdminHttp.InUse && state == State.SECURING) {
+      timer.cancel(false);
+      startHandshakeTimer();
     } else if (event instanceof PeerGate.Refused refused) {
       end(refused.reason());
     } else if (event instanceof SslCloseCompletionEvent) {

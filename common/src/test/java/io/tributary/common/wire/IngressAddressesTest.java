@@ -21,8 +21,10 @@ import org.junit.jupiter.api.Test;
 
 /** The URL of an ingress, the addresses of its proxies, and those of its callers. */
 class IngressAddressesTest {
-  private static Optional<InetAddress> caller(String header) {
-    return ForwardedAddress.in(new DefaultHttpHeaders().add("x-forwarded-for", header))
+  private static Optional<InetAddress> caller(String header, String... proxies) {
+    return ForwardedAddress.in(
+            new DefaultHttpHeaders().add("x-forwarded-for", header),
+            new TrustedProxies(List.of(proxies)))
         .map(address -> address.ip);
   }
 
@@ -105,5 +107,18 @@ class IngressAddressesTest {
     }
     assertThatThrownBy(() -> Route.to("a:7443").trusting(Path.of("ca.pem")))
         .hasMessageContaining("--https-ca is for an https:// address");
+  }
+
+  @Property(seed = "1", tries = 100)
+  void theCallerStandsBeforeTheChainOfTrustedProxies(
+      @ForAll @CharRange(from = '!', to = '~') String forged) {
+    assertThat(
+            caller(
+                forged + ", 198.51.100.2, 192.0.2.7,198.51.100.1, [2001:db8::1]:80",
+                "198.51.100.0/24",
+                "2001:db8::1"))
+        .isEqualTo(caller("192.0.2.7"));
+    assertThat(caller(forged + ", unknown, 198.51.100.1", "198.51.100.0/24"))
+        .isEqualTo(caller("198.51.100.1"));
   }
 }

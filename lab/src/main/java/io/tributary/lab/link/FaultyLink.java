@@ -39,6 +39,7 @@ public final class FaultyLink implements AutoCloseable {
   private final int coordinatorPort;
   private final AtomicLong upBytes = new AtomicLong();
   private final AtomicLong downBytes = new AtomicLong();
+  private final AtomicInteger connections = new AtomicInteger();
   private final AtomicInteger cuts = new AtomicInteger();
   private final Deque<Long> cutsAtUpBytes = new ArrayDeque<>(); // guarded by itself, ascending
   private final Set<Link> links = new HashSet<>(); // guarded by itself
@@ -107,6 +108,11 @@ public final class FaultyLink implements AutoCloseable {
     return downBytes.get();
   }
 
+  /** Links accepted so far. */
+  public int connections() {
+    return connections.get();
+  }
+
   /** Links cut so far. */
   public int cuts() {
     return cuts.get();
@@ -116,6 +122,7 @@ public final class FaultyLink implements AutoCloseable {
     while (!closed) {
       try {
         Socket site = listening.accept();
+        connections.incrementAndGet();
         open(site);
       } catch (IOException e) {
         if (!closed) {

@@ -35,8 +35,6 @@ public final class JobFetch {
   /** The same as tables for people. */
   public static final String RESULT_TEXT = "result.txt";
 
-  private static final int TRIES_OF_A_PIECE = 3;
-
   private final Supplier<JobDetails> current;
   private final Function<JobView, ModelSource> sources;
   private final BiConsumer<Long, Long> progress;
@@ -157,7 +155,7 @@ public final class JobFetch {
         directory.resolve(part.name()),
         out -> {
           for (long at = 0; at < part.bytes(); ) {
-            byte[] piece = piece(source, part, at);
+            byte[] piece = source.piece(part.name(), at);
             if (piece.length == 0) {
               break;
             }
@@ -172,19 +170,6 @@ public final class JobFetch {
       throw UserErrorException.failed(
           "%s does not have its SHA-256, so nothing was kept: put the coordinator's file back from a backup"
               .formatted(part.name()));
-    }
-  }
-
-  /** One lost connection among thousands does not cost the whole download. */
-  private static byte[] piece(ModelSource source, ModelSource.Part part, long offset) {
-    for (int tries = 1; ; tries++) {
-      try {
-        return source.piece(part.name(), offset);
-      } catch (UserErrorException e) {
-        if (tries == TRIES_OF_A_PIECE || e.kind() != UserErrorException.Kind.FAILED) {
-          throw e;
-        }
-      }
     }
   }
 }
