@@ -40,6 +40,25 @@ class HelpGroupsTest {
     assertThat(groups.get("Other options")).containsExactlyInAnyOrder("--help", "--version");
   }
 
+  @Test
+  void noHelpOpensWithAWallOfFlagsOrLosesOne() {
+    check(Main.commandLine("--help"));
+  }
+
+  private static void check(CommandLine command) {
+    String help = command.getUsageMessage(CommandLine.Help.Ansi.OFF);
+    assertThat(help.lines().filter(line -> line.matches(" {15,}\\[--.*")))
+        .as(help)
+        .hasSizeLessThan(6);
+    command.getCommandSpec().options().stream()
+        .filter(option -> !option.hidden() && !option.negatable())
+        .forEach(
+            option ->
+                assertThat(help)
+                    .containsPattern("(?m)^ {2,6}(-\\S+, )*" + option.longestName() + "\\b"));
+    command.getSubcommands().values().forEach(HelpGroupsTest::check);
+  }
+
   /** What the printed help lists under each of its headings. */
   private static Map<String, List<String>> groups(CommandLine command, String entry) {
     Map<String, List<String>> groups = new LinkedHashMap<>();

@@ -516,7 +516,8 @@ final class JobCommand extends Noun {
     @Option(
         names = "--unset",
         paramLabel = "KEY",
-        description = "Leave a key out, so that it has its default. May be repeated.")
+        description =
+            "Remove a key from the job's file, so that it has its default. Not so for a fine-tuning job that an earlier release stored: use --set there. May be repeated.")
     private List<String> unset = List.of();
 
     @Option(
