@@ -64,10 +64,16 @@ final class Html {
     return "<section><h2>" + escaped(title) + "</h2>" + list(facts) + "</section>";
   }
 
-  static String table(String title, List<String> heads, List<List<Object>> rows) {
-    StringBuilder out = new StringBuilder("<section><h2>" + escaped(title) + "</h2>");
+  static String table(
+      String title, List<String> heads, List<List<Object>> rows, boolean collapsed) {
+    StringBuilder out =
+        new StringBuilder(
+            collapsed
+                ? "<section><details><summary>" + escaped(title) + "</summary>"
+                : "<section><h2>" + escaped(title) + "</h2>");
+    String end = collapsed ? "</details></section>" : "</section>";
     if (rows.isEmpty()) {
-      return out + "<p>None yet.</p></section>";
+      return out + "<p>None yet.</p>" + end;
     }
     out.append(
         "<div class="
@@ -83,7 +89,7 @@ final class Html {
       out.append("<tr>");
       row.forEach(value -> cell(Cell.of(value), "td", out));
     }
-    return out + "</table></div></section>";
+    return out + "</table></div>" + end;
   }
 
   static String prose(String title, Look look, List<String> paragraphs) {

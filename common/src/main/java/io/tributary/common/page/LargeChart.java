@@ -83,7 +83,13 @@ public record LargeChart(String title, String caption, boolean pooled, List<Seri
     StringBuilder legend = new StringBuilder();
     for (int i = 0; i < lines.size(); i++) {
       if (!lines.get(i).points().isEmpty()) {
-        curves.insert(0, curve(lines.get(i), style(i), axes)); // the first lies on top
+        // The first lies on top, but must not hide where a site comes back.
+        String gaps =
+            pooled && i > 0 && lines.get(i).points().size() <= MAX_DOTS
+                ? gaps(lines.get(i), axes)
+                : "";
+        curves.insert(
+            gaps.isEmpty() ? 0 : curves.length(), curve(lines.get(i), style(i), gaps, axes));
         legend.append(key(lines.get(i), style(i), axes));
       }
     }
@@ -97,7 +103,30 @@ public record LargeChart(String title, String caption, boolean pooled, List<Seri
     return place < 0 ? "pooled" : "colour-" + place % COLOURS + " dash-" + place / COLOURS;
   }
 
-  private static String curve(Series line, String style, Axes axes) {
+  /** A dotted line over each absence, which ends in a large dot. */
+  private static String gaps(Series line, Axes axes) {
+    StringBuilder out = new StringBuilder();
+    for (int i = 1; i < line.points().size(); i++) {
+      Point from = line.points().get(i - 1);
+      Point to = line.points().get(i);
+      if (!to.joined()) {
+        String place = axes.x(to.round()) + " " + axes.y(to.value());
+        out.append(
+            "<path class=absent d='M"
+                + axes.x(from.round())
+                + " "
+                + axes.y(from.value())
+                + "L"
+                + place
+                + "'/><path class='dots back' d='M"
+                + place
+                + "h.01'/>");
+      }
+    }
+    return out.toString();
+  }
+
+  private static String curve(Series line, String style, String gaps, Axes axes) {
     StringBuilder path = new StringBuilder();
     StringBuilder dots = new StringBuilder();
     for (Point point : line.points()) {
@@ -107,8 +136,8 @@ public record LargeChart(String title, String caption, boolean pooled, List<Seri
         dots.append('M').append(place).append("h.01");
       }
     }
-    return "<g class='%s'><title>%s</title><path d='%s'/><path class=dots d='%s'/></g>"
-        .formatted(style, escaped(line.name()), path, dots);
+    return "<g class='%s'><title>%s</title><path d='%s'/><path class=dots d='%s'/>%s</g>"
+        .formatted(style, escaped(line.name()), path, dots, gaps);
   }
 
   private static String key(Series line, String style, Axes axes) {

@@ -2,6 +2,7 @@ package io.tributary.common.page;
 
 import io.tributary.common.config.OneLine;
 import java.math.BigDecimal;
+import java.math.MathContext;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -117,18 +118,33 @@ public record Sheet(List<Section> sections) {
    * Rows of values or {@link Cell}s; the last column may be long.
    *
    * @param csvHeads the columns' names for programs, which stay when a heading is reworded
+   * @param collapsed whether HTML shows only the title until it is clicked
    */
   public record Table(
-      String title, List<String> heads, List<List<Object>> rows, List<String> csvHeads)
+      String title,
+      List<String> heads,
+      List<List<Object>> rows,
+      List<String> csvHeads,
+      boolean collapsed)
       implements Section {
+    /** A table that is shown at once. */
+    public Table(String title, List<String> heads, List<List<Object>> rows, List<String> csvHeads) {
+      this(title, heads, rows, csvHeads, false);
+    }
+
     /** A table with the same headings everywhere. */
     public Table(String title, List<String> heads, List<List<Object>> rows) {
       this(title, heads, rows, heads);
     }
 
+    /** The same for details that most readers skip. */
+    public Table collapse() {
+      return new Table(title, heads, rows, csvHeads, true);
+    }
+
     @Override
     public String html() {
-      return Html.table(title, heads, rows);
+      return Html.table(title, heads, rows, collapsed);
     }
 
     @Override
@@ -149,6 +165,19 @@ public record Sheet(List<Section> sections) {
 
   /** A number in a table: people see the text, and CSV has the value with all its digits. */
   public record Figure(Number value, String text) {
+    private static final List<String> UNITS = List.of("B", "kB", "MB", "GB", "TB", "PB", "EB");
+
+    /** A size with three digits, such as 1.25 MB. */
+    public static Figure ofBytes(long bytes) {
+      BigDecimal rounded = new BigDecimal(bytes, new MathContext(3));
+      int unit = (rounded.precision() - rounded.scale() - 1) / 3;
+      return new Figure(
+          bytes,
+          rounded.movePointLeft(3 * unit).stripTrailingZeros().toPlainString()
+              + " "
+              + UNITS.get(unit));
+    }
+
     @Override
     public String toString() {
       return text;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.stream.DoubleStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class SheetTest {
@@ -83,5 +84,19 @@ class SheetTest {
                 .html())
         .contains("d='M0 0L250 800M1000 1000'", "<span>south</span>", "colour-1")
         .doesNotContain("north", "colour-0");
+  }
+
+  @Test
+  void aSizeHasAUnitForPeopleAndAllDigitsInCsv() {
+    assertThat(
+            LongStream.of(0, 999, 1_000, 999_600, 12_345_678)
+                .mapToObj(bytes -> Sheet.Figure.ofBytes(bytes).text()))
+        .containsExactly("0 B", "999 B", "1 kB", "1 MB", "12.3 MB");
+    Sheet.Table table =
+        new Sheet.Table(
+                "Sizes", List.of("size"), List.of(Sheet.row(Sheet.Figure.ofBytes(12_345_678))))
+            .collapse();
+    assertThat(table.csv()).contains("12345678");
+    assertThat(table.html()).contains("<summary>Sizes</summary>", "12.3 MB");
   }
 }

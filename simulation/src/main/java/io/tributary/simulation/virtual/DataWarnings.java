@@ -3,6 +3,7 @@ package io.tributary.simulation.virtual;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.internal.task.DataFindings;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.exchange.Exchanges;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -58,10 +59,13 @@ public final class DataWarnings {
   static List<DataProblem> ofSites(SimulationOptions options, List<DataProblem> told) {
     Set<String> known = told.stream().map(DataWarnings::kind).collect(Collectors.toSet());
     List<DataProblem> problems = new ArrayList<>();
+    // A solved head is the same however the classes are spread, and its result names those that all
+    // sites lack.
+    boolean pooled = Exchanges.areIn(options.job()) && !Exchanges.areNoisy(options.job());
     for (var site : options.deal().entrySet()) {
       String name = site.getKey().value();
       for (DataProblem each : DataFindings.warnings(options.job(), site.getValue().data().get())) {
-        if (!known.contains(kind(each))) {
+        if (!known.contains(kind(each)) && !(pooled && CLASSES.matcher(each.message()).find())) {
           problems.add(new DataProblem(each.severity(), name, null, each.toString()));
         }
       }

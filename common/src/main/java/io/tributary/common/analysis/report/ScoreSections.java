@@ -77,7 +77,8 @@ public final class ScoreSections {
                         Figures.figure(row.ppv()),
                         Figures.figure(row.npv())))
             .toList(),
-        List.of("threshold", "flagged", "sensitivity", "specificity", "ppv", "npv"));
+        List.of("threshold", "flagged", "sensitivity", "specificity", "ppv", "npv"),
+        /* collapsed= */ of == null);
   }
 
   /** Four digits of its distance from 0 or from 1. */
@@ -117,6 +118,9 @@ public final class ScoreSections {
                     points)),
             "Bars: 95% confidence intervals. A calibrated model lies on the diagonal."),
         new Sheet.Table(
-            "Calibration", List.of("predicted", "n", "observed", "lower 95%", "upper 95%"), rows));
+                "Calibration",
+                List.of("predicted", "n", "observed", "lower 95%", "upper 95%"),
+                rows)
+            .collapse());
   }
 }

@@ -1,5 +1,6 @@
 package io.tributary.coordinator.internal.reports;
 
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.page.LargeChart;
 import io.tributary.common.page.Sheet;
@@ -18,6 +19,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The charts of a job's rounds, and the troubles of sites that they leave out. Only new rounds are
@@ -39,6 +41,7 @@ final class JobCharts {
 
   // Of the history that was drawn last.
   private List<RoundRecord> history;
+  private @Nullable Double unsolvedLoss;
   private final Map<String, List<Point>> lines = new HashMap<>(); // by their legend
   private final SortedMap<String, List<Point>> bySite = new TreeMap<>();
   private List<Object> judgedBefore = List.of(); // who has evaluated, and on how many examples
@@ -122,6 +125,12 @@ final class JobCharts {
       curves.replaceAll(curve -> new Series("the sites that answered", curve.points()));
     }
     String caption = "Lower is better.";
+    if (unsolvedLoss != null && cut.isEmpty()) {
+      caption +=
+          " Round 0 has the solved head. Before that, the loss was "
+              + Sheet.number(unsolvedLoss)
+              + ".";
+    }
     if (bySite.size() > MOST_SITE_LINES) {
       caption += " With more than " + MOST_SITE_LINES + " sites, single sites are not drawn.";
     } else if (!job.protectsRecords()) {
@@ -167,6 +176,12 @@ final class JobCharts {
 
   /** Adds the next record. */
   void plot(RoundRecord record) {
+    if (record.outcome().equals(Exchanges.SOLVED)
+        && ShownLoss.of(job, record) != null) { // it has the round of the initial model
+      unsolvedLoss = line(LOSS).isEmpty() ? null : line(LOSS).get(0).value();
+      lines.clear();
+      bySite.clear();
+    }
     List<Object> judges = new ArrayList<>();
     for (RoundRecord.SiteLoss site :
         record.heldOut() == null ? List.<RoundRecord.SiteLoss>of() : record.heldOut().sites()) {

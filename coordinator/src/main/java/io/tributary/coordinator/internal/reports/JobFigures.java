@@ -21,6 +21,7 @@ import io.tributary.common.page.Sheet.Look;
 import io.tributary.common.page.Sheet.Section;
 import io.tributary.common.privacy.Accountant;
 import io.tributary.common.scores.Interval;
+import io.tributary.common.time.Durations;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
@@ -42,6 +43,19 @@ import java.util.stream.Collectors;
 
 /** The figures and sentences that a job's live page and its report share. */
 public final class JobFigures {
+  private static final Map<String, String> CSV_HEADS =
+      Map.of(
+          "last error",
+          "last trouble",
+          "time",
+          "seconds",
+          "overhead",
+          "overhead seconds",
+          "from sites",
+          "bytes up",
+          "to sites",
+          "bytes down");
+
   private final Ledger ledger;
   private final JobRow row;
   private final JobSpec job;
@@ -191,9 +205,7 @@ public final class JobFigures {
         heads,
         rows,
         heads.stream()
-            .map(
-                head ->
-                    head.replace("validation ", "held-out ").replace("last error", "last trouble"))
+            .map(head -> CSV_HEADS.getOrDefault(head, head.replace("validation ", "held-out ")))
             .toList());
   }
 
@@ -248,9 +260,9 @@ public final class JobFigures {
 
   Section rounds(List<RoundRecord> listed) {
     if (job.analysis() != null) {
-      return new Sheet.Table(
+      return table(
           "Rounds",
-          List.of("round", "outcome", "answers", "seconds", "why it closed"),
+          List.of("round", "outcome", "answers", "time", "why it closed"),
           listed.stream()
               .map(
                   record ->
@@ -258,12 +270,11 @@ public final class JobFigures {
                           record.round(),
                           Cell.of(record.outcome(), look(record.outcome())),
                           updates(record),
-                          record.seconds(),
+                          time(record.seconds()),
                           record.reason()))
               .toList());
     }
-    return table(
-        "Rounds",
+    List<String> heads =
         List.of(
             "round",
             "outcome",
@@ -272,16 +283,21 @@ public final class JobFigures {
             job.evaluatesOnTest() ? "test loss" : "validation loss",
             scoreName(job),
             "AUC",
-            "seconds",
-            "overhead seconds",
-            "bytes up",
-            "bytes down",
-            "why it closed"),
+            "time",
+            "overhead",
+            "from sites",
+            "to sites",
+            "why it closed");
+    return table(
+        "Rounds",
+        heads,
         listed.stream()
             .map(
                 record ->
                     row(
-                        record.round(),
+                        record.outcome().equals("initial") && Exchanges.areIn(job)
+                            ? new Sheet.Figure(record.round(), "start")
+                            : record.round(),
                         Cell.of(record.outcome(), look(record.outcome())),
                         updates(record),
                         record.sites().size(),
@@ -291,12 +307,16 @@ public final class JobFigures {
                             .map(RoundRecord.HeldOut::scores)
                             .map(Scores::auc)
                             .orElse(null),
-                        record.seconds(),
-                        record.overheadSeconds(),
-                        record.bytesUp(),
-                        record.bytesDown(),
+                        time(record.seconds()),
+                        time(record.overheadSeconds()),
+                        Sheet.Figure.ofBytes(record.bytesUp()),
+                        Sheet.Figure.ofBytes(record.bytesDown()),
                         record.reason()))
             .toList());
+  }
+
+  private static Sheet.Figure time(double seconds) {
+    return new Sheet.Figure(seconds, Durations.ofSeconds(seconds));
   }
 
   /** What protects the updates, after these rounds. */
