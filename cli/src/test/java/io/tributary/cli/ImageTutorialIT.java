@@ -19,7 +19,9 @@ class ImageTutorialIT {
         directory.resolve("examples"),
         Path.of(System.getProperty("tributary.dist"), "examples").toAbsolutePath());
     String said = new Tutorial("classify-images").with("TRIBUTARY_JAVA_OPTS", "").run(directory);
-    assertThat(said).contains("new/clear.png,1,clear,", "new/spot.png,1,spot,");
+    assertThat(said)
+        .contains("new/clear.png,1,clear,", "new/spot.png,1,spot,", "private: epsilon 3.0")
+        .doesNotContain("only the training set has");
     assertThat(directory.resolve("scans/model/preprocessor_config.json")).exists();
   }
 }

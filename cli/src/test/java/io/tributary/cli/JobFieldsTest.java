@@ -187,8 +187,24 @@ class JobFieldsTest {
 
   @Test
   void theTableOfFineTuningHasTheDefaultsThatJobsGet() throws IOException {
-    assertThat(defaultsOfFineTuning().lines().filter(line -> line.startsWith("|")).skip(2))
-        .containsExactlyElementsOf(CASES.stream().map(JobFieldsTest::row).distinct().toList());
+    // The manual leaves these to --print-config.
+    String rarer =
+        """
+        | classifier, head not solved | 0.001 | 4 | 1 epoch | 0.6 | `best` |
+        | tagger, head not solved | 0.001 | 2 | 1 epoch | 0.6 | `best` |
+        | `head-only` on texts, head not solved | 0.01 | 16 | 1 epoch | none | `best` |
+        | `head-only` on images, head not solved | 0.002, falling to 0.0001 | 16 | 60 steps or more | none | `best` |
+        | `head-only` on augmented images | 0.002 | 16 | 1 epoch | none | `best` |
+        | language model that states steps or epochs | 0.002 | 4 | as stated | none | `last` |
+        | classifier that states steps or epochs | 0.001 | 16 | as stated | none | `last` |
+        | DP-SGD, trained `head-only` on images | 0.002 | 64 | 10 steps | none | `last` |
+        """;
+    assertThat(
+            Stream.concat(
+                defaultsOfFineTuning().lines().filter(line -> line.startsWith("|")).skip(2),
+                rarer.lines()))
+        .containsExactlyInAnyOrderElementsOf(
+            CASES.stream().map(JobFieldsTest::row).distinct().toList());
   }
 
   private static String row(Case of) {
