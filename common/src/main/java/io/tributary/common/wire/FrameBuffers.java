@@ -51,6 +51,15 @@ final class FrameBuffers extends AbstractByteBufAllocator {
     return kept.size();
   }
 
+  /**
+   * Netty's WebSocket decoder fills all of this buffer, so it must have just the size that is asked
+   * for.
+   */
+  @Override
+  public ByteBuf buffer(int bytes) {
+    return ByteBufAllocator.DEFAULT.buffer(bytes);
+  }
+
   @Override
   protected ByteBuf newDirectBuffer(int bytes, int maxBytes) {
     if (bytes < SMALLEST_BYTES || bytes > FRAME_BYTES) {

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import io.netty.util.IllegalReferenceCountException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -68,5 +70,13 @@ class FrameBuffersTest {
                 + Frame.MAX_CHUNK_HEADER_BYTES
                 + WireLimits.DEFAULT.chunkBytes()
                 + FrameBuffers.RECORD_BYTES);
+  }
+
+  @Test
+  void nettyCanCopyAWebSocketFrameOfTheLargestSize() {
+    int bytes = WebSocketTunnel.MAX_FRAME_BYTES;
+    ByteBuf copy = ByteBufUtil.readBytes(buffers, Unpooled.wrappedBuffer(new byte[bytes]), bytes);
+    assertThat(copy.readableBytes()).isEqualTo(bytes);
+    copy.release();
   }
 }
