@@ -914,7 +914,7 @@ class Run:
     def _kept(self):
         """The row of the round whose model this is: the last, or the best."""
         kept = [record["round"] for record in self.records if record.get("modelDigest") == self.digest]
-        return next((row for row in self.rounds if [row["round"]] == kept[-1:]), self.rounds[-1])
+        return next((row for row in reversed(self.rounds) if [row["round"]] == kept[-1:]), self.rounds[-1])
 
     def __getitem__(self, column):
         """One column of `rounds` as a list: run["loss"]."""
@@ -944,7 +944,7 @@ class Run:
         return _unflatten(_numpy().frombuffer(weights, "<f4").copy(), tensors)
 
     def __repr__(self):
-        return f"<Run {_line(self.rounds[-1]) if self.rounds else 'without rounds'}  model {str(self.digest)[:12]}>"
+        return f"<Run {_line(self._kept()) if self.rounds else 'without rounds'}  model {str(self.digest)[:12]}>"
 
 
 def _state(job):
@@ -993,7 +993,7 @@ class Federation:
             self._dial = functools.partial(http.client.HTTPConnection, parts.hostname, parts.port or 7444)
             self._options = [f"--config={Path(config).resolve()}"] if config else []
         else:
-            raise Error(f"the address is {url} but must be https://HOST:PORT, or http:// for this machine")
+            raise Error(f"the address is {url} but must be https://HOST:PORT[/PATH], or http:// for this machine")
 
     def _ask(self, method, *path, body=None):
         target = "/v1/" + "/".join(urllib.parse.quote(str(part), safe="") for part in path)

@@ -21,7 +21,7 @@ from typing import Any, TypeVar
 
 _T = TypeVar("_T")
 _CONTINUATION, _BINARY, _PING, _PONG = 0, 2, 9, 10
-_SENT_FRAME_BYTES = 32 << 10
+_SENT_FRAME_BYTES = 16 << 10  # a coordinator of 0.2.0 fails on much larger ones
 _MAX_FRAME_BYTES = 1 << 20
 
 
@@ -38,7 +38,7 @@ class IngressConnection(http.client.HTTPConnection):
             try:
                 outer.connect()
             except ssl.SSLCertVerificationError as failure:
-                raise OSError(f"its certificate is refused ({failure.verify_message}); https_ca= names its CA") from None
+                raise OSError(f"its certificate is refused ({failure.verify_message}), so check https_ca=") from None
             self._upgrade(outer)
             self.sock = _Tunnel(_WebSocket(outer.sock), self._tls, self.host)
             undo.pop_all()
@@ -69,8 +69,8 @@ class IngressConnection(http.client.HTTPConnection):
         with outer.getresponse() as response:
             if response.status != 101 or response.getheader("Sec-WebSocket-Protocol") != "tributary" or not outer.sock:
                 raise OSError(
-                    f"it answered {response.status} in place of a coordinator's WebSocket, which"
-                    f" `tributary doctor --connect {self._url.geturl()}` explains"
+                    f"it answered {response.status} in place of a coordinator's WebSocket, so compare the URL with"
+                    " ingress.url, or run `tributary doctor --connect URL`"
                 )
 
 

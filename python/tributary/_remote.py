@@ -38,7 +38,9 @@ class Remote:
     ) -> None:
         self._url, self._tls = url, tls
         self._ca = None if https_ca is None else Path(https_ca).expanduser().resolve()
-        self._ways = [_Way.INGRESS, _Way.DIRECT] if url.path.strip("/") or self._ca else [_Way.DIRECT, _Way.INGRESS]
+        self._ways = [_Way.INGRESS, _Way.DIRECT] if url.path.strip("/") else [_Way.DIRECT, _Way.INGRESS]
+        if self._ca:
+            self._ways = [_Way.INGRESS]
         try:
             self._https = ssl.create_default_context(cafile=self._ca)
         except OSError as failure:
@@ -109,7 +111,7 @@ class Remote:
             else:
                 self._ways = [way]
                 return connection
-        raise OSError("; ".join(failures))
+        raise OSError(failures[0] if self._url.path.strip("/") else "; ".join(failures))
 
 
 def _is_readable(connection: http.client.HTTPConnection) -> bool:

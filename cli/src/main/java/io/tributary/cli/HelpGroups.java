@@ -76,7 +76,8 @@ final class HelpGroups {
           "client join",
           List.of(
               new Group("The site", "--data --dir --steward --threads --trainers --new-root"),
-              new Group("After joining, one of", "--no-start --service --until-done"),
+              new Group(
+                  "Instead of starting the client as usual", "--no-start --service --until-done"),
               new Group("The connection", "--proxy --https-ca --require-post-quantum"),
               TEXTS,
               TABLE),

@@ -82,7 +82,7 @@ class DistributionIT {
                 out,
                 "sh",
                 "-ec",
-                "cp -Rs \"$(cd \"$0\" && pwd)\" \"$1/tree\"; \"$JAVA_HOME/bin/java\" -cp \"$0/lib/*\" ../cli/src/main/assembly/Contents.java \"$1/tree\" \"$0/../bom.json\"",
+                "cp -R \"$0\" \"$1/tree\"; \"$JAVA_HOME/bin/java\" -cp \"$0/lib/*\" ../cli/src/main/assembly/Contents.java \"$1/tree\" \"$0/../bom.json\"",
                 DISTRIBUTION.toString(),
                 out.toString()))
         .isZero();

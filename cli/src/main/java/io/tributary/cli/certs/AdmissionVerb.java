@@ -60,6 +60,9 @@ abstract class AdmissionVerb extends AuthorityVerb {
     if (config != null && config.ingress() != null) {
       return Route.to(config.ingress().url());
     }
+    if (config == null) {
+      err().println("There is no " + file + ", so the usual port is assumed, and no ingress.");
+    }
     String host =
         hosts
             .first()

@@ -19,7 +19,7 @@ final class AnalysisOptions {
       paramLabel = "COLUMN",
       split = ",",
       description =
-          "The covariates of a regression or of trees, or the columns of table-one. Default: all that seem fit; a model leaves out those that may lie after the baseline.")
+          "The covariates of a regression or of trees, or the columns of table-one. Default: all that seem fit; a model leaves out those that may have been measured after follow-up began.")
   List<String> covariates;
 
   @Option(
@@ -33,7 +33,7 @@ final class AnalysisOptions {
       names = "--event",
       paramLabel = "VALUE",
       description =
-          "For cox, kaplan-meier, logistic and trees: which of the two values of --label is the event. Needed unless they tell, as 0 and 1 or alive and dead do.")
+          "For cox, kaplan-meier, logistic and trees: which of the two values of --label is the event. Needed unless the values make that clear, as 0 and 1 or alive and dead do.")
   String event;
 
   @Option(

@@ -55,7 +55,7 @@ final class JobNewCommand extends Verb {
       # reference: ethics vote 114
       # study: letters           # people can be limited to the jobs of a study
       # dataset: notes           # default: each site's `data`
-      # sites: [north, south]    # default: all; then leave out round.cohort
+      # sites: [north, south]    # default: all
       """;
 
   @Option(
@@ -72,7 +72,9 @@ final class JobNewCommand extends Verb {
               + " then the coordinator's file.")
   private String statistics;
 
-  @Option(names = "--label", description = "The column to predict. Default for texts: label.")
+  @Option(
+      names = "--label",
+      description = "The column to predict. A table needs it. Default for texts: label.")
   private String label;
 
   @Option(
@@ -90,7 +92,7 @@ final class JobNewCommand extends Verb {
           "For texts and images: the pretrained model to fine-tune, by its name on the Hugging Face hub"
               + " or its directory, which may be an earlier result. Default: "
               + FineTuningDraft.DEFAULT_MODEL
-              + " (long or non-English texts get another), for images "
+              + " (the draft names a better one for long or non-English texts), for images "
               + ImageDraft.DEFAULT_MODEL
               + ", or for plain text and conversations "
               + ChatDraft.DEFAULT_MODEL
@@ -107,7 +109,7 @@ final class JobNewCommand extends Verb {
   @Option(
       names = "--pairs",
       description =
-          "Read the two columns of --text as a pair. Default: if they have the usual names.")
+          "Read the two columns of --text as a pair. Default: if they are named like sentence1 and sentence2.")
   private boolean pairs;
 
   @Option(
@@ -118,7 +120,7 @@ final class JobNewCommand extends Verb {
   @Option(
       names = "--sites",
       description =
-          "The number of sites. Default: the job takes all; with --from-statistics, the sites that answered; with --analysis, inferred from the files or a site column.")
+          "The number of sites. Default: the job takes all; with --from-statistics, the sites that answered; with --analysis, inferred from the files or a site column, or else 2.")
   private Integer sites;
 
   @Option(names = "--out", description = "The file to make; never overwritten. Default: print it.")
@@ -278,7 +280,7 @@ final class JobNewCommand extends Verb {
       List<String> remarks = JobDraft.remarks(job);
       remarks.stream().limit(SHOWN_REMARKS).forEach(out()::println);
       if (remarks.size() > SHOWN_REMARKS) {
-        out().println("The draft has " + (remarks.size() - SHOWN_REMARKS) + " more such remarks.");
+        out().println("Further remarks in the draft: " + (remarks.size() - SHOWN_REMARKS) + ".");
       }
       out().println("Wrote " + out + ". Read it before you give it to anybody: " + reveals);
     }

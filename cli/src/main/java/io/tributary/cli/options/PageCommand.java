@@ -13,10 +13,15 @@ import java.time.Clock;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Set;
+import java.util.Stack;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.IParameterConsumer;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 
 /** {@code coordinator page} and {@code client page}. */
 @Command(
@@ -41,12 +46,16 @@ public abstract class PageCommand extends Verb {
 
   @Option(
       names = "--revoke",
+      parameterConsumer = AnyWord.class,
       paramLabel = "NAME",
       description =
           "Make no link, but end this person's links and sign-ins at once. Give their name, or the subject that --list shows.")
   protected @Nullable String revoked;
 
-  @Option(names = "--list", description = "Make no link, but list who is signed in.")
+  @Option(
+      names = "--list",
+      description =
+          "Make no link, but list who is signed in. It needs --config, as --person and --revoke do.")
   protected boolean list;
 
   @Option(names = "--open", description = "Also open it in a browser.")
@@ -95,6 +104,14 @@ public abstract class PageCommand extends Verb {
                 who
                     + " can sign on again while the provider allows it: end their session there, or take them out of the group");
       }
+      out()
+          .println(
+              "still signed in: "
+                  + signIns.list(rules(home)).stream()
+                      .map(SignIns.SignIn::who)
+                      .distinct()
+                      .reduce((some, next) -> some + ", " + next)
+                      .orElse("nobody"));
       return 0;
     }
     PageServer.requireListening(home);
@@ -130,5 +147,18 @@ public abstract class PageCommand extends Verb {
   /** Whether the link will probably be opened elsewhere than where the page runs. */
   protected boolean isForAnotherMachine() {
     return person != null;
+  }
+
+  /** A provider's subject may look like an option, such as -hV7. */
+  static final class AnyWord implements IParameterConsumer {
+    @Override
+    public void consumeParameters(Stack<String> words, ArgSpec option, CommandSpec command) {
+      if (words.isEmpty()
+          || command.optionsMap().containsKey(words.peek())
+          || option.getValue() != null) {
+        throw new ParameterException(command.commandLine(), "--revoke takes one name or subject");
+      }
+      option.setValue(words.pop());
+    }
   }
 }

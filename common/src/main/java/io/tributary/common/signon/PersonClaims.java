@@ -144,7 +144,7 @@ final class PersonClaims {
             .collect(Collectors.joining(", "));
     return names.isEmpty()
         ? "no other claims about them"
-        : "the claims " + OneLine.of(names, MAX_LIST_CHARACTERS);
+        : "these claims: " + OneLine.of(names, MAX_LIST_CHARACTERS);
   }
 
   private NotSignedInException withoutGroups() {
@@ -171,9 +171,11 @@ final class PersonClaims {
     return (String) Objects.requireNonNull(token.get("sub"));
   }
 
+  /** Where an address gives the role, that is the name by which the operator would revoke it. */
   private String name() {
-    return Stream.of(token, userInfo)
-        .flatMap(claims -> NAMES.stream().map(claims::get))
+    return Stream.concat(
+            groups().filter(any -> ADDRESSES.contains(groupsClaim)).stream(),
+            Stream.of(token, userInfo).flatMap(claims -> NAMES.stream().map(claims::get)))
         .filter(value -> value instanceof String text && !text.isBlank())
         .map(String.class::cast)
         .findFirst()

@@ -353,7 +353,7 @@ class SingleSignOnTest {
     assertThat(signIn(Map.of("upn", "Ada", "groups", "ops"))).isEqualTo(SIGNED_IN);
     assertThat(signIn(Map.of("unique_name", "Ada", "groups", "ops"))).isEqualTo(SIGNED_IN);
     assertThat(signIn(Map.of("group", "ops", "realm", Map.of("roles", "private"))))
-        .contains("sends the claims group, realm.roles.")
+        .contains("sends these claims: group, realm.roles.")
         .doesNotContain("cannot be used", "private");
     JsonNode begun = begin();
     provider.issue(provider.signed(provider.claims(begun.path("url").asText(), ADA)));
@@ -381,7 +381,8 @@ class SingleSignOnTest {
     String refused = "does not say that it has verified";
     assertThat(signIn(Map.of("email", "ops"))).contains(refused);
     assertThat(signIn(Map.of("email", "ops", "email_verified", false))).contains(refused);
-    assertThat(signIn(Map.of("email", "ops", "email_verified", "true"))).startsWith("operator");
+    assertThat(signIn(Map.of("email", "ops", "email_verified", "true", "preferred_username", "x")))
+        .startsWith("operator \"ops\"");
     provider.answer("/userinfo", 200, Map.of("sub", "7", "email", "other", "email_verified", true));
     assertThat(signIn(Map.of("email", "ops"))).contains(refused);
     provider.answer("/userinfo", 200, Map.of("sub", "7", "email", "ops", "email_verified", true));
