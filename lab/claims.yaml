@@ -11,8 +11,8 @@ sections:
   - title: Fine-tuning on a CPU
     runs:
       - name: finetune
-        seconds: 900
-        command: ./tributary bench finetune --workloads chat,plain,texts,images,dp-sgd,generate --threads 2 --precision auto --turns <3|1 --eager-only> --output json
+        seconds: 600
+        command: ./tributary bench finetune --workloads chat,plain,generate --threads 2 --precision auto --turns <3|1 --eager-only> --output json
         claims:
           - {claim: "LoRA on conversations, SmolLM2-135M-Instruct", value: chat.auto.2.timeRatio,
              ours: "{1000 / chat.auto.2.ours.tokensPerSecond} ms a token, loss {chat.auto.2.ours.loss}", beside: "{1000 / chat.auto.2.peer.tokensPerSecond} ms, loss {chat.auto.2.peer.loss} ({chat.auto.2.peer.name})"}
@@ -24,22 +24,6 @@ sections:
              ours: "{1000 / plain.auto.2.ours.tokensPerSecond} ms a token, loss {plain.auto.2.ours.loss}", beside: "{1000 / plain.auto.2.peer.tokensPerSecond} ms, loss {plain.auto.2.peer.loss} ({plain.auto.2.peer.name})"}
           - {claim: "… in float32", value: plain.float32.2.timeRatio,
              ours: "{1000 / plain.float32.2.ours.tokensPerSecond} ms a token, loss {plain.float32.2.ours.loss}", beside: "{1000 / plain.float32.2.peer.tokensPerSecond} ms, loss {plain.float32.2.peer.loss}"}
-          - {claim: "LoRA on short texts, MiniLM", value: texts.auto.2.timeRatio,
-             ours: "{1000 / texts.auto.2.ours.tokensPerSecond} ms a token, loss {texts.auto.2.ours.loss}", beside: "{1000 / texts.auto.2.peer.tokensPerSecond} ms, loss {texts.auto.2.peer.loss} ({texts.auto.2.peer.name})"}
-          - {claim: "… in float32", value: texts.float32.2.timeRatio,
-             ours: "{1000 / texts.float32.2.ours.tokensPerSecond} ms a token, loss {texts.float32.2.ours.loss}", beside: "{1000 / texts.float32.2.peer.tokensPerSecond} ms, loss {texts.float32.2.peer.loss}"}
-          - {claim: "… peak memory", value: texts.auto.2.ours.peakBytes / texts.auto.2.peer.peakBytes,
-             ours: "{texts.auto.2.ours.peakBytes / 1e6} MB", beside: "{texts.auto.2.peer.peakBytes / 1e6} MB"}
-          - {claim: "LoRA on images, DINOv2-small", value: images.auto.2.timeRatio,
-             ours: "{1000 / images.auto.2.ours.tokensPerSecond} ms a token, loss {images.auto.2.ours.loss}", beside: "{1000 / images.auto.2.peer.tokensPerSecond} ms, loss {images.auto.2.peer.loss} ({images.auto.2.peer.name})"}
-          - {claim: "… in float32", value: images.float32.2.timeRatio,
-             ours: "{1000 / images.float32.2.ours.tokensPerSecond} ms a token, loss {images.float32.2.ours.loss}", beside: "{1000 / images.float32.2.peer.tokensPerSecond} ms, loss {images.float32.2.peer.loss}"}
-          - {claim: "… peak memory", value: images.auto.2.ours.peakBytes / images.auto.2.peer.peakBytes,
-             ours: "{images.auto.2.ours.peakBytes / 1e6} MB", beside: "{images.auto.2.peer.peakBytes / 1e6} MB"}
-          - {claim: "LoRA with DP-SGD, MiniLM", value: dp-sgd.auto.2.timeRatio,
-             ours: "{1000 / dp-sgd.auto.2.ours.tokensPerSecond} ms a token, loss {dp-sgd.auto.2.ours.loss}", beside: "{1000 / dp-sgd.auto.2.peer.tokensPerSecond} ms, loss {dp-sgd.auto.2.peer.loss} ({dp-sgd.auto.2.peer.name})"}
-          - {claim: "… in float32", value: dp-sgd.float32.2.timeRatio,
-             ours: "{1000 / dp-sgd.float32.2.ours.tokensPerSecond} ms a token, loss {dp-sgd.float32.2.ours.loss}", beside: "{1000 / dp-sgd.float32.2.peer.tokensPerSecond} ms, loss {dp-sgd.float32.2.peer.loss}"}
           - {claim: "Generation, SmolLM2-135M-Instruct", value: generate.float32.2.timeRatio,
              ours: "{1000 / generate.float32.2.ours.tokensPerSecond} ms a token", beside: "{1000 / generate.float32.2.peer.tokensPerSecond} ms ({generate.float32.2.peer.name})"}
     notes: |
@@ -47,7 +31,7 @@ sections:
       **The peer computes in float32.** Our LoRA rows have the default precision, [int8](design/engines.md#int8), and the row in float32 below each compares equal arithmetic.
       [The quality of the models](reference/fine-tuning-quality.md) has its own page. GPUs and bfloat16 are not measured.
 
-      The ratios depend on the processor. On two cores of a 2.0 GHz Xeon with AVX-512 but without VNNI, beside PyTorch 2.13.0, the same commands gave 0.76 to 0.97 for LoRA on texts, 1.15 on images, and 0.94 with DP-SGD, or 1.16 on short reviews.
+      The ratios depend on the processor. The next table is from a Xeon without VNNI, where int8 gains little.
 
       ## Method
 
@@ -62,17 +46,43 @@ sections:
 
       - [lab/claims.yaml](../lab/claims.yaml) has each run's command, and this text. The speed of a shared machine varies by a third, so compare only within a row.
       - **Steps.** The peer and each of our precisions are processes that take turns on the same batches, after two turns of warm-up. So all our precisions are divided by the same time.
-        The texts are Shakespeare's speeches, and padding is not counted. The images are drawn stripes, which each step decodes, and neither side crops; a patch counts as a token.
+        The texts are Shakespeare's speeches, and padding is not counted. A classifier learns which play a speech is from. The images are 98 sketches of PACS (Li et al., 2017; `--images DIR`), which each step decodes, and neither side crops; a patch counts as a token.
         LoRA has rank 8 on all linear layers. We compute a prefix that conversations share only once.
       - **Losses** are validation losses after the last turn, ours on the exact base. The peer starts from our A and head. Where layers share one A, as our query, key and value do, it ties its copies.
-        The built-in classes are easy, so their losses end near 0; pass `--texts` or `--images` for harder ones. With DP-SGD each side draws its own noise, so those losses differ by chance.
+        With DP-SGD each side draws its own noise, so those losses differ by chance.
       - **The peer** gets SDPA, fused AdamW, batches grouped by length, no logits for a prompt, no dropout, and tcmalloc where it is installed.
         It trains both with and without `torch.compile` on its blocks, and the faster counts, with the memory of the uncompiled one; a row names the compiler if it won. Compiling is not timed. If it fails, as without a C++ compiler, the output says so.
         Opacus computes a batch of 64 in four parts of similar length. Generation is a prompt and 32 greedy tokens; the peer has no adapter to compute.
       - **Memory** is the peak of resident memory. A spread is the smallest and the largest value, with the number of values.
 
-  - title: Prediction, full fine-tuning and a whole job
+  - title: Classifiers, prediction and a whole job
     runs:
+      - name: texts
+        seconds: 250
+        command: ./tributary bench finetune --workloads texts,dp-sgd --threads 2 --precision auto --turns <3|1 --eager-only> --output json
+        claims:
+          - {claim: "LoRA on short texts, MiniLM", value: texts.auto.2.timeRatio,
+             ours: "{1000 / texts.auto.2.ours.tokensPerSecond} ms a token, loss {texts.auto.2.ours.loss}", beside: "{1000 / texts.auto.2.peer.tokensPerSecond} ms, loss {texts.auto.2.peer.loss} ({texts.auto.2.peer.name})"}
+          - {claim: "… in float32", value: texts.float32.2.timeRatio,
+             ours: "{1000 / texts.float32.2.ours.tokensPerSecond} ms a token, loss {texts.float32.2.ours.loss}", beside: "{1000 / texts.float32.2.peer.tokensPerSecond} ms, loss {texts.float32.2.peer.loss}"}
+          - {claim: "… peak memory", value: texts.auto.2.ours.peakBytes / texts.auto.2.peer.peakBytes,
+             ours: "{texts.auto.2.ours.peakBytes / 1e6} MB", beside: "{texts.auto.2.peer.peakBytes / 1e6} MB"}
+          - {claim: "LoRA with DP-SGD, MiniLM", value: dp-sgd.auto.2.timeRatio,
+             ours: "{1000 / dp-sgd.auto.2.ours.tokensPerSecond} ms a token, loss {dp-sgd.auto.2.ours.loss}", beside: "{1000 / dp-sgd.auto.2.peer.tokensPerSecond} ms, loss {dp-sgd.auto.2.peer.loss} ({dp-sgd.auto.2.peer.name})"}
+          - {claim: "… in float32", value: dp-sgd.float32.2.timeRatio,
+             ours: "{1000 / dp-sgd.float32.2.ours.tokensPerSecond} ms a token, loss {dp-sgd.float32.2.ours.loss}", beside: "{1000 / dp-sgd.float32.2.peer.tokensPerSecond} ms, loss {dp-sgd.float32.2.peer.loss}"}
+
+      - name: images
+        seconds: 250
+        command: ./tributary bench finetune --workloads images --threads 2 --precision auto --turns <3 --images "$IMAGES"|1 --eager-only> --output json
+        claims:
+          - {claim: "LoRA on images, DINOv2-small", value: images.auto.2.timeRatio,
+             ours: "{1000 / images.auto.2.ours.tokensPerSecond} ms a token, loss {images.auto.2.ours.loss}", beside: "{1000 / images.auto.2.peer.tokensPerSecond} ms, loss {images.auto.2.peer.loss} ({images.auto.2.peer.name})"}
+          - {claim: "… in float32", value: images.float32.2.timeRatio,
+             ours: "{1000 / images.float32.2.ours.tokensPerSecond} ms a token, loss {images.float32.2.ours.loss}", beside: "{1000 / images.float32.2.peer.tokensPerSecond} ms, loss {images.float32.2.peer.loss}"}
+          - {claim: "… peak memory", value: images.auto.2.ours.peakBytes / images.auto.2.peer.peakBytes,
+             ours: "{images.auto.2.ours.peakBytes / 1e6} MB", beside: "{images.auto.2.peer.peakBytes / 1e6} MB"}
+
       - name: predict
         seconds: 200
         command: ./tributary bench predict --turns <3|1> --output json

@@ -32,6 +32,7 @@ COLUMNS = {
     "tfidf": "pooled TF-IDF",
     "logistic": "pooled logistic head",
     "peft": "pooled PEFT",
+    "largest": "largest site alone",
     "alone": "each site alone",
     "shared": "shared noise",
     "opacus": "pooled Opacus",
@@ -86,7 +87,9 @@ class Row:
             draft = importlib.import_module("yaml").safe_load((folder / "job.yaml").read_text("utf-8"))
             (folder / "job.yaml").write_text(json.dumps(overlaid(draft, keys)))
         settings = f"--seed {seed} --workers {workers} --precision {self.options.precision}"
-        return self.tributary(folder, f"simulate --job job.yaml --data sites --partition by-file --out run {settings}")
+        lone_folder = len(sites) == 1 and not self.task.suffix
+        data = f"sites/{sites[0]} --sites 1" if lone_folder else "sites --partition by-file"
+        return self.tributary(folder, f"simulate --job job.yaml --data {data} --out run {settings}")
 
     def trained(self, sites: Sequence[str], keys: Json, seed: int, folder: Path) -> Json:
         seconds = self.simulate(sites, keys, self.options.cores, seed, folder)
@@ -154,6 +157,9 @@ class Row:
         if column == "shared" and self.task.head is not Head.CAUSAL_LM:
             shared = {"privacy": {"masked": True, "shared-noise": True}, "round": {"cohort": len(sites), "quorum": len(sites)}}
             return self.scores(f"{self.ours}/shared", partial(self.trained, sites, overlaid(self.keys, shared)))
+        if column == "largest":
+            site = max(sites, key=lambda name: len(self.study.sites[name]))
+            return self.scores(f"{self.ours}/alone-{site}", partial(self.trained, [site], self.keys))
         if column == "alone":
             return "; ".join(f"{site} {self.scores(f'{self.ours}/alone-{site}', partial(self.trained, [site], self.keys))}" for site in sites)
         if column == "tfidf":

@@ -62,6 +62,7 @@ TABLES = {
     "voice": Table("class", "PD"),
 }
 COLUMNS = {
+    "largest": "largest site alone",
     "linear": "our linear model",
     "private": "at ε 3",
     "trees": "our trees",
@@ -105,12 +106,13 @@ class Row:
     def ours(self, column: str, seed: int, folder: Path) -> list[float]:
         """The draft sees only the largest site's file, as the lead of a study does."""
         largest = max(self.sites, key=lambda file: len(self.sites[file]))
+        count, data = (1, [largest, "--sites", 1]) if column == "largest" else (len(self.sites), [self.data / "sites"])
         trees = ["--analysis", "trees", *(["--event", self.table.event] if self.table.event else [])] if column == "trees" else []
-        self.tributary(folder, "job", "new", "--from", largest, "--label", self.table.label, "--sites", len(self.sites), *trees, "--out", "job.yaml")
+        self.tributary(folder, "job", "new", "--from", largest, "--label", self.table.label, "--sites", count, *trees, "--out", "job.yaml")
         if column == "private":
             with (folder / "job.yaml").open("a", encoding="utf-8") as job:
                 job.write("\n" + PRIVACY)
-        self.tributary(folder, "simulate", "--job", "job.yaml", "--data", self.data / "sites", "--seed", seed, "--workers", self.options.cores, "--out", "run")
+        self.tributary(folder, "simulate", "--job", "job.yaml", "--data", *data, "--seed", seed, "--workers", self.options.cores, "--out", "run")
         self.tributary(folder, "predict", "--model", "run", "--data", self.data / "test.csv", "--out", "answers.csv")
         cells = [record[f"probability of {self.table.event}" if self.table.event else "prediction"] for record in read(folder / "answers.csv")]
         if len(cells) != len(self.test) or not all(cells):

@@ -72,6 +72,12 @@ final class BenchAllCommand extends Verb {
   @Option(names = "--mnist", paramLabel = "DIR", description = "MNIST's four *-ubyte.gz.")
   private Path mnist;
 
+  @Option(
+      names = "--images",
+      paramLabel = "DIR",
+      description = "Real images, in a folder for each class.")
+  private Path images;
+
   @Option(names = "--checkout", hidden = true) // for tests
   private Path checkout = Path.of(System.getProperty("tributary.lab", "lab"), "..");
 
@@ -156,6 +162,12 @@ final class BenchAllCommand extends Verb {
       }
       if (run.command().contains("$MNIST")) {
         variables.put("MNIST", copy("mnist", mnist, "*-ubyte.gz", scratch.path()));
+      }
+      if (command(run).contains("$IMAGES")) {
+        Usage.require(
+            images != null && Files.isDirectory(images),
+            "it needs --images DIR with a folder for each class");
+        variables.put("IMAGES", images.toAbsolutePath().toString());
       }
       Process process = builder.start();
       scratch.endFirst(

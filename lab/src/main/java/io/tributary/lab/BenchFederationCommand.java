@@ -78,7 +78,7 @@ final class BenchFederationCommand extends Benchmark {
       scratch.endFirst(
           () -> ProcessHandle.current().descendants().forEach(ProcessHandle::destroyForcibly));
       if (sites == null) {
-        List<Path> thirds = PlayData.byPlay(scratch.path(), 3);
+        List<Path> thirds = PlayData.texts(scratch.path(), 3);
         sites = thirds.subList(0, 2);
         test = thirds.get(2);
       }

@@ -119,7 +119,12 @@ public record Material(String model, String file, boolean labelled) {
             "round",
             Map.of("cohort", 1),
             "local",
-            Map.of("batch-size", workload.batch, "steps", workload.steps));
+            // At the default rate, so small a batch of images diverges, and the losses compare
+            // nothing.
+            workload == Workload.IMAGES
+                ? Map.of(
+                    "batch-size", workload.batch, "steps", workload.steps, "learning-rate", 1e-4)
+                : Map.of("batch-size", workload.batch, "steps", workload.steps));
     return JobFiles.fromYaml(Json.MAPPER.writeValueAsString(keys), Path.of(""), "the benchmark");
   }
 }

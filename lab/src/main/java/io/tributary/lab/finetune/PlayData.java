@@ -12,7 +12,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.function.Function;
 import java.util.stream.Stream;
 import javax.imageio.ImageIO;
 
@@ -82,21 +81,8 @@ public final class PlayData {
         directory.resolve("plain.txt"), speeches(150, 700).stream().map(Speech::text).toList());
   }
 
-  /**
-   * Writes short speeches, labelled by whether they ask something, dealt out to a file for each
-   * site.
-   */
+  /** Writes short speeches, labelled by their play, dealt out to a file for each site. */
   public static List<Path> texts(Path directory, int sites) throws IOException {
-    return labelled(directory, sites, speech -> speech.text().contains("?") ? "asks" : "tells");
-  }
-
-  /** The same, labelled by their play, which is hard enough to compare accuracies. */
-  public static List<Path> byPlay(Path directory, int sites) throws IOException {
-    return labelled(directory, sites, speech -> speech.role().play());
-  }
-
-  private static List<Path> labelled(Path directory, int sites, Function<Speech, String> label)
-      throws IOException {
     List<Speech> all = speeches(15, 250);
     List<Path> files = new ArrayList<>();
     for (int site = 0; site < sites; site++) {
@@ -104,7 +90,7 @@ public final class PlayData {
       for (int at = site; at < all.size(); at += sites) {
         csv.append(
             "\"%s\",%s\n"
-                .formatted(all.get(at).text().replace("\"", "\"\""), label.apply(all.get(at))));
+                .formatted(all.get(at).text().replace("\"", "\"\""), all.get(at).role().play()));
       }
       files.add(Files.writeString(directory.resolve("texts-" + site + ".csv"), csv));
     }
