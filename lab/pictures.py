@@ -64,7 +64,7 @@ def page() -> None:
 MAKERS: dict[str, Callable[[], None]] = {
     "demo": demo,
     "fine-tune-a-model": partial(tutorial, "fine-tune-a-model", "clinic/run/report.html", ["Validation loss"], 525),
-    "classify-images": partial(tutorial, "classify-images", "scans/run/report.html", ["sites", "Scores by class"], 470),
+    "classify-images": partial(tutorial, "classify-images", "scans/run/report.html", ["sites", "Scores by class"], 500),
     "hospitals": partial(tutorial, "hospitals", "hospitals/odds.html", ["Forest"], 300),
     "simulate-an-experiment": partial(tutorial, "simulate-an-experiment", "experiment/study/report.html", ["loss", "accuracy"], 430),
     "page": page,

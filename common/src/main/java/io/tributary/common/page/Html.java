@@ -21,6 +21,8 @@ final class Html {
   /** With more, a live page has five fixed columns, and lays out only the rows in sight. */
   private static final int LONG_ROWS = 200;
 
+  private static final int MAX_FIGURE_CHARACTERS = 24;
+
   private Html() {}
 
   static String page(List<Section> sections) {
@@ -77,7 +79,7 @@ final class Html {
     }
     out.append(
         "<div class="
-            + (rows.get(0).stream().anyMatch(Sheet.Figure.class::isInstance)
+            + (isOfFigures(rows)
                 ? "'rows figures'"
                 : rows.size() > LONG_ROWS ? "'rows long'" : "rows")
             + " tabindex=0 role=region aria-label='"
@@ -90,6 +92,19 @@ final class Html {
       row.forEach(value -> cell(Cell.of(value), "td", out));
     }
     return out + "</table></div>" + end;
+  }
+
+  /**
+   * Such a table is aligned right and never wraps, which does not suit sentences in its last
+   * column.
+   */
+  private static boolean isOfFigures(List<List<Object>> rows) {
+    return rows.get(0).stream().anyMatch(Sheet.Figure.class::isInstance)
+        && rows.stream()
+            .noneMatch(
+                row ->
+                    row.get(row.size() - 1) instanceof String text
+                        && text.length() > MAX_FIGURE_CHARACTERS);
   }
 
   static String prose(String title, Look look, List<String> paragraphs) {

@@ -200,4 +200,19 @@ class LiveSheetTest {
         .as("scripts read this column")
         .contains("\"held-out loss\"");
   }
+
+  @Test
+  void theCurveBeginsWithTheSolvedHeadAndNamesTheLossBeforeIt() {
+    LargeChart loss =
+        (LargeChart)
+            new JobCharts(JOB)
+                .draw(
+                    List.of(
+                        Kinds.with(round(0, 4.5), "outcome", "initial"),
+                        Kinds.with(round(0, 2), "outcome", "solved"),
+                        round(1, 1)))
+                .get(0);
+    assertThat(loss.lines().get(0).points()).map(Sheet.Point::value).containsExactly(2.0, 1.0);
+    assertThat(loss.caption()).contains("the loss was 4.5");
+  }
 }
