@@ -31,7 +31,7 @@ sections:
       **The peer computes in float32.** Our LoRA rows have the default precision, [int8](design/engines.md#int8), and the row in float32 below each compares equal arithmetic.
       [The quality of the models](reference/fine-tuning-quality.md) has its own page. GPUs and bfloat16 are not measured.
 
-      The ratios depend on the processor. The next table is from a Xeon without VNNI, where int8 gains little.
+      The ratios depend on the processor. The table of classifiers is from a Xeon without VNNI, where int8 gains little.
 
       ## Method
 
@@ -119,7 +119,7 @@ sections:
       - **The whole job** learns which of three plays a speech is from. Each site has a third of the speeches, and the last third is the test set.
         It counts from the start of the server to the end of the last process, with one thread a site and validation after each round. Ours solves its head, has mutual TLS, writes its ledger, and sends the base model.
         Flower trains its head with the adapters, for as many epochs, at our first learning rate. It has no TLS, finds the base model on disk, and keeps it loaded between rounds (`start_client`). It is not compiled, since compiling would count here.
-        It has our first weights and validation sets, but draws its own batches. It does not tie its copies of A, so it sends more values.
+        It has our first weights and validation sets, but draws its own batches. It does not tie its copies of A, so its updates are larger, but our sites also send the head's sums.
 
   - title: Small models without a pretrained base
     runs:
