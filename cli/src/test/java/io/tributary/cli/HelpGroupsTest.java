@@ -42,10 +42,17 @@ class HelpGroupsTest {
 
   @Test
   void noHelpOpensWithAWallOfFlagsOrLosesOne() {
-    check(Main.commandLine("--help"));
+    // Main adds only the commands that its words need.
+    List<String> checked = new ArrayList<>();
+    for (String name : Main.commandLine("--help").getSubcommands().keySet()) {
+      check(Main.commandLine(name).getSubcommands().get(name), checked);
+    }
+    assertThat(checked)
+        .contains("tributary job new", "tributary client join", "tributary evaluate");
   }
 
-  private static void check(CommandLine command) {
+  private static void check(CommandLine command, List<String> checked) {
+    checked.add(command.getCommandSpec().qualifiedName());
     String help = command.getUsageMessage(CommandLine.Help.Ansi.OFF);
     assertThat(help.lines().filter(line -> line.matches(" {15,}\\[--.*")))
         .as(help)
@@ -56,7 +63,7 @@ class HelpGroupsTest {
             option ->
                 assertThat(help)
                     .containsPattern("(?m)^ {2,6}(-\\S+, )*" + option.longestName() + "\\b"));
-    command.getSubcommands().values().forEach(HelpGroupsTest::check);
+    command.getSubcommands().values().forEach(each -> check(each, checked));
   }
 
   /** What the printed help lists under each of its headings. */
