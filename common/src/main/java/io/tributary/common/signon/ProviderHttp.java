@@ -6,6 +6,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.runtime.Daemons;
 import io.tributary.common.system.Proxies;
 import io.tributary.common.time.Durations;
+import io.tributary.common.tls.TrustedRoots;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -14,8 +15,6 @@ import java.net.HttpURLConnection;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
@@ -25,10 +24,8 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import javax.net.ssl.HttpsURLConnection;
-import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLSocketFactory;
-import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,26 +47,8 @@ final class ProviderHttp {
    */
   ProviderHttp(Proxies proxies, List<X509Certificate> roots, Duration limit) {
     this.proxies = proxies;
-    this.tls = roots.isEmpty() ? null : trusting(roots);
+    this.tls = roots.isEmpty() ? null : TrustedRoots.socketFactory(roots);
     this.limit = limit;
-  }
-
-  private static SSLSocketFactory trusting(List<X509Certificate> roots) {
-    try {
-      KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
-      store.load(null, null);
-      for (X509Certificate root : roots) {
-        store.setCertificateEntry("root " + store.size(), root);
-      }
-      TrustManagerFactory trust =
-          TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-      trust.init(store);
-      SSLContext context = SSLContext.getInstance("TLS");
-      context.init(null, trust.getTrustManagers(), null);
-      return context.getSocketFactory();
-    } catch (GeneralSecurityException | IOException e) {
-      throw new IllegalStateException("this Java cannot make TLS connections", e);
-    }
   }
 
   /** The answer, whatever its status. A failure's message is for people. */

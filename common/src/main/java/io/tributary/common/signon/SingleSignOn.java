@@ -11,8 +11,8 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.runtime.Daemons;
 import io.tributary.common.signon.Attempts.Attempt;
 import io.tributary.common.system.Proxies;
-import io.tributary.common.tls.OuterTls;
 import io.tributary.common.tls.PemFiles;
+import io.tributary.common.tls.TrustedRoots;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -96,7 +96,9 @@ public final class SingleSignOn implements AutoCloseable {
             config.secretFile() == null ? null : secret(Path.of(config.secretFile())),
             new ProviderHttp(
                 new Proxies(environment),
-                config.ca() == null ? OuterTls.systemRoots() : roots(Path.of(config.ca())),
+                config.ca() == null
+                    ? TrustedRoots.ofSystem(environment)
+                    : roots(Path.of(config.ca())),
                 REQUEST_LIMIT));
     threads.allowCoreThreadTimeOut(true);
     threads.execute(this::probe);

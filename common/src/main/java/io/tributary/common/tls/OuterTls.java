@@ -7,39 +7,21 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
 import java.security.cert.X509Certificate;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
-import javax.net.ssl.TrustManagerFactory;
-import javax.net.ssl.X509TrustManager;
 
 /**
  * The ordinary HTTPS from a site to a reverse proxy. It proves only the proxy. The connection of
  * {@link TlsContexts} runs inside it, and relies on nothing here.
  */
 public final class OuterTls {
-  /** A system's whole bundle has a few hundred KiB. */
-  private static final int MAX_BUNDLE_BYTES = 4 << 20;
-
-  /** Where Linux systems keep their trusted CAs. The Java in our archives does not read them. */
-  private static final List<String> SYSTEM_BUNDLES =
-      List.of(
-          "/etc/ssl/certs/ca-certificates.crt",
-          "/etc/pki/tls/certs/ca-bundle.crt",
-          "/etc/ssl/ca-bundle.pem");
-
   private static final Pattern OTHER_HOST =
       Pattern.compile("No (subject alternative|name matching)");
 
@@ -54,48 +36,14 @@ public final class OuterTls {
    * @throws UserErrorException when the file is unusable
    */
   public static SslContext context(Path ca) {
-    return ca == null ? ofSystem() : trusting(bundle(ca));
+    return ca == null ? ofSystem() : trusting(TrustedRoots.inFile(ca));
   }
 
   private static synchronized SslContext ofSystem() {
     if (ofSystem == null) {
-      ofSystem = trusting(systemRoots());
+      ofSystem = trusting(TrustedRoots.ofSystem(System.getenv()));
     }
     return ofSystem;
-  }
-
-  /** The authorities that Java or the operating system trusts. */
-  public static List<X509Certificate> systemRoots() {
-    List<X509Certificate> all = new ArrayList<>(ofJava());
-    SYSTEM_BUNDLES.stream()
-        .filter(any -> System.getProperty("javax.net.ssl.trustStore") == null) // a stated choice
-        .map(Path::of)
-        .filter(file -> Files.isReadable(file) && file.toFile().length() > 0)
-        .findFirst()
-        .ifPresent(file -> all.addAll(bundle(file)));
-    return all.stream().distinct().toList();
-  }
-
-  private static List<X509Certificate> ofJava() {
-    try {
-      TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
-      factory.init((KeyStore) null);
-      return List.of(((X509TrustManager) factory.getTrustManagers()[0]).getAcceptedIssuers());
-    } catch (GeneralSecurityException e) {
-      throw failed("Java's trust store cannot be read (" + OneLine.of(e) + ")", e);
-    }
-  }
-
-  private static List<X509Certificate> bundle(Path file) {
-    try (InputStream in = Files.newInputStream(file)) {
-      byte[] bytes = in.readNBytes(MAX_BUNDLE_BYTES + 1);
-      if (bytes.length > MAX_BUNDLE_BYTES) {
-        throw failed(file + " is larger than " + MAX_BUNDLE_BYTES + " bytes: it is no PEM file");
-      }
-      return PemFiles.certificates(bytes, file.toString());
-    } catch (IOException e) {
-      throw failed(file + " cannot be read (" + OneLine.of(e) + ")", e);
-    }
   }
 
   private static SslContext trusting(List<X509Certificate> authorities) {

@@ -4,20 +4,27 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.system.HttpAddresses;
 import io.tributary.common.system.Proxies;
 import io.tributary.common.time.Durations;
+import io.tributary.common.tls.TrustedRoots;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.HttpURLConnection;
 import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.net.UnknownHostException;
+import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSocketFactory;
+import org.jspecify.annotations.Nullable;
 
 /**
  * HTTP requests with a deadline, through the proxy that the environment names.
@@ -34,10 +41,18 @@ public final class Web {
   }
 
   private final Proxies proxies;
+  private final Map<String, String> environment;
 
-  /** Takes the proxy variables from {@code environment}. */
+  /**
+   * Null until Java's own TLS settings have failed. They go first, since a program may have set
+   * them.
+   */
+  private volatile @Nullable SSLSocketFactory systemTrust;
+
+  /** Takes the proxy variables and {@code SSL_CERT_FILE} from {@code environment}. */
   public Web(Map<String, String> environment) {
     proxies = new Proxies(environment);
+    this.environment = Map.copyOf(environment);
   }
 
   /**
@@ -91,6 +106,10 @@ public final class Web {
   private Response send(Method method, URI address, Map<String, String> headers, Duration silence)
       throws IOException {
     HttpURLConnection connection = proxies.connection(address);
+    SSLSocketFactory trust = systemTrust;
+    if (trust != null && connection instanceof HttpsURLConnection secure) {
+      secure.setSSLSocketFactory(trust);
+    }
     connection.setRequestMethod(method.name());
     connection.setInstanceFollowRedirects(false);
     connection.setConnectTimeout(Math.toIntExact(silence.toMillis()));
@@ -99,7 +118,24 @@ public final class Web {
     connection.setRequestProperty("Accept", "*/*");
     connection.setRequestProperty("Accept-Encoding", "identity");
     headers.forEach(connection::setRequestProperty);
-    return new Response(address, status(connection, silence), connection);
+    try {
+      return new Response(address, status(connection, silence), connection);
+    } catch (IOException e) {
+      if (!(e.getCause() instanceof SSLException tls
+          && tls.getCause() instanceof CertificateException refusal)) {
+        throw e;
+      }
+      if (trust != null) {
+        throw new IOException(
+            "the certificate of %s is not trusted; if a proxy or mirror has its own CA, name that PEM file by SSL_CERT_FILE: %s"
+                .formatted(
+                    address.getHost(),
+                    OneLine.of(Objects.requireNonNullElse(refusal.getCause(), refusal))),
+            tls);
+      }
+      systemTrust = TrustedRoots.socketFactory(TrustedRoots.ofSystem(environment));
+      return send(method, address, headers, silence);
+    }
   }
 
   /** Asks in a thread: a socket's timeouts bound neither a name's lookup nor dripping headers. */

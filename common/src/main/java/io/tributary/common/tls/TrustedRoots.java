@@ -1,0 +1,98 @@
+package io.tributary.common.tls;
+
+import static io.tributary.common.config.UserErrorException.failed;
+
+import io.tributary.common.config.OneLine;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocketFactory;
+import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509TrustManager;
+import org.jspecify.annotations.NullMarked;
+
+/** The authorities for ordinary HTTPS: to an ingress, a sign-on provider or a model hub. */
+@NullMarked
+public final class TrustedRoots {
+
+  /** A system's whole bundle has a few hundred KiB. */
+  private static final int MAX_BUNDLE_BYTES = 4 << 20;
+
+  /** Where Linux systems keep their trusted CAs. The Java in our archives does not read them. */
+  private static final List<String> SYSTEM_BUNDLES =
+      List.of(
+          "/etc/ssl/certs/ca-certificates.crt",
+          "/etc/pki/tls/certs/ca-bundle.crt",
+          "/etc/ssl/ca-bundle.pem");
+
+  private TrustedRoots() {}
+
+  /**
+   * The authorities that Java or the operating system trusts. As in OpenSSL and Python, {@code
+   * SSL_CERT_FILE} replaces the system's bundle.
+   */
+  public static List<X509Certificate> ofSystem(Map<String, String> environment) {
+    List<X509Certificate> all = new ArrayList<>(ofJava());
+    if (System.getProperty("javax.net.ssl.trustStore") != null) {
+      return all; // a stated choice
+    }
+    Stream.concat(Stream.ofNullable(environment.get("SSL_CERT_FILE")), SYSTEM_BUNDLES.stream())
+        .map(Path::of)
+        .filter(
+            file ->
+                Files.isRegularFile(file) && Files.isReadable(file) && file.toFile().length() > 0)
+        .findFirst()
+        .ifPresent(file -> all.addAll(inFile(file)));
+    return all.stream().distinct().toList();
+  }
+
+  private static List<X509Certificate> ofJava() {
+    try {
+      TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
+      factory.init((KeyStore) null);
+      return List.of(((X509TrustManager) factory.getTrustManagers()[0]).getAcceptedIssuers());
+    } catch (GeneralSecurityException e) {
+      throw failed("Java's trust store cannot be read (" + OneLine.of(e) + ")", e);
+    }
+  }
+
+  static List<X509Certificate> inFile(Path file) {
+    try (InputStream in = Files.newInputStream(file)) {
+      byte[] bytes = in.readNBytes(MAX_BUNDLE_BYTES + 1);
+      if (bytes.length > MAX_BUNDLE_BYTES) {
+        throw failed(file + " is larger than " + MAX_BUNDLE_BYTES + " bytes: it is no PEM file");
+      }
+      return PemFiles.certificates(bytes, file.toString());
+    } catch (IOException e) {
+      throw failed(file + " cannot be read (" + OneLine.of(e) + ")", e);
+    }
+  }
+
+  /** Makes sockets that trust only these roots. */
+  public static SSLSocketFactory socketFactory(List<X509Certificate> roots) {
+    try {
+      KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
+      store.load(null, null);
+      for (X509Certificate root : roots) {
+        store.setCertificateEntry("root " + store.size(), root);
+      }
+      TrustManagerFactory trust =
+          TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+      trust.init(store);
+      SSLContext context = SSLContext.getInstance("TLS");
+      context.init(null, trust.getTrustManagers(), null);
+      return context.getSocketFactory();
+    } catch (GeneralSecurityException | IOException e) {
+      throw new IllegalStateException("this Java cannot make TLS connections", e);
+    }
+  }
+}
