@@ -10,6 +10,7 @@ import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -134,6 +135,28 @@ class TableDraftTest {
     assertThat(drafted("order_id", random -> random.nextInt(2_000))).contains("identifier");
     assertThat(drafted("k", random -> "2014050" + (1 + random.nextInt(9)) + "T000000"))
         .contains("dates");
+  }
+
+  @Test
+  @Tag("slow")
+  void noRampIsANarrowStepWhateverTheTablesSize() throws IOException {
+    for (int rows : new int[] {100, 300, 600, 799, 800, 5_000}) {
+      here.write(
+          "t.csv",
+          IntStream.range(0, rows)
+              .mapToObj(i -> (i * 37 % rows + 0.5) / rows + "," + i % 2)
+              .collect(Collectors.joining("\n", "k,y\n", "\n")));
+      String list =
+          here.run(0, "job new --from ~t.csv --label y")
+              .replaceFirst("(?s).*knots: \\[(.*?)].*", "$1");
+      double[] knots = Stream.of(list.split(", ", -1)).mapToDouble(Double::parseDouble).toArray();
+
+      // The column is uniform, so a ramp's width is its share of the rows.
+      assertThat(knots).hasSize(rows < 800 ? 5 : 7);
+      for (int i = 1; i < knots.length; i++) {
+        assertThat((knots[i] - knots[i - 1]) * rows).as(list).isGreaterThan(10);
+      }
+    }
   }
 
   @Test

@@ -15,7 +15,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class DraftedNumber {
-  /** A table with fewer rows for each column gets three knots in place of seven. */
+  /** A table with fewer rows for each column gets only three knots. */
   private static final int ROWS_A_COLUMN = 30;
 
   /** The rows beyond an outer knot, unless they are over a twentieth of all. */
@@ -34,12 +34,7 @@ final class DraftedNumber {
 
   /** Returns the keys of a feature in a table with so many columns. */
   String feature(int columns) {
-    double tail = Math.max(0.005, Math.min(0.04, ROWS_A_TAIL / sorted.length));
-    DoubleStream shares =
-        sorted.length < ROWS_A_COLUMN * columns
-            ? DoubleStream.of(0.05, 0.5, 0.95)
-            : DoubleStream.of(tail, 0.05, 0.25, 0.5, 0.75, 0.95, 1 - tail);
-    double[] exact = shares.map(this::quantile).distinct().toArray();
+    double[] exact = shares(columns).map(this::quantile).distinct().toArray();
     if (exact.length == 1) {
       exact = DoubleStream.of(exact[0], usualException(exact[0])).sorted().toArray();
     }
@@ -61,6 +56,17 @@ final class DraftedNumber {
       knots = List.of(Math.min(0, knots.get(0)) - 1, Math.max(0, knots.get(0)));
     }
     return "knots: %s, gap: %s".formatted(knots.stream().map(Word::of).toList(), Word.of(gap));
+  }
+
+  private DoubleStream shares(int columns) {
+    if (sorted.length < ROWS_A_COLUMN * columns) {
+      return DoubleStream.of(0.05, 0.5, 0.95);
+    }
+    double tail = Math.max(0.005, Math.min(0.04, ROWS_A_TAIL / sorted.length));
+    // A ramp over fewer rows than the tail beside it would take the tail's effect, as a step.
+    return 2 * tail > 0.05
+        ? DoubleStream.of(tail, 0.25, 0.5, 0.75, 1 - tail)
+        : DoubleStream.of(tail, 0.05, 0.25, 0.5, 0.75, 0.95, 1 - tail);
   }
 
   /**
