@@ -59,7 +59,8 @@ public final class Rows {
                   DataErrors.shown(names),
                   ClosestName.of(wanted, names)
                       .map(name -> "did you mean " + name + "?")
-                      .orElse("is data.delimiter right? Is data.header-line?")));
+                      .orElse(
+                          "a header line must name the columns; if there is one, is data.delimiter right? Is data.header-line?")));
     }
     if (at == Vocabulary.AMBIGUOUS) {
       throw new BadTextException(

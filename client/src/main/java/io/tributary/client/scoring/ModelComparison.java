@@ -204,6 +204,10 @@ public record ModelComparison(
         "All models are scored on the same %d validation %s%s."
             .formatted(
                 records, unit, pooled == null ? " of this site" : ", which no run trained on"));
+    if (!onOwnRecords.isEmpty()) {
+      lines.add(
+          "A site's own records are only a part of these, so its verdict may differ from the table's. The report has those scores.");
+    }
     if (onTest != null) {
       for (Metric metric : onTest.federated.scores().keySet()) {
         lines.add(

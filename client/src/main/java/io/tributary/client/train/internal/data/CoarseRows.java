@@ -100,11 +100,16 @@ public final class CoarseRows {
                     all.count() - kept.length,
                     DataErrors.shown(
                         smallClasses.stream().mapToObj(model.label().classes()::get).toList()));
-    String cells = merged.isEmpty() ? "" : "merge rare values in " + DataErrors.shown(merged);
+    String cells =
+        merged.isEmpty()
+            ? ""
+            : "merge rare values in "
+                + DataErrors.shown(merged)
+                + " with commoner ones, such as an extreme number with a less extreme one. That merging needs no action";
     return classes.isEmpty() && cells.isEmpty()
         ? Optional.empty()
         : Optional.of(
-            "so that no exact sum is of fewer than %d rows (policy.least-cell), the sums %s"
+            "so that no exact sum shows fewer than %d rows (policy.least-cell), the sums %s"
                 .formatted(
                     leastCell,
                     classes + (classes.isEmpty() || cells.isEmpty() ? "" : ", and ") + cells));
