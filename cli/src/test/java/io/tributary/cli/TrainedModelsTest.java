@@ -112,6 +112,22 @@ class TrainedModelsTest extends ExampleFederation {
     await("model show --model ~coordinator-home/runs/final/models", statement);
   }
 
+  @Test
+  void aJobThatKeepsItsInitialModelSaysSoAndBlamesNoSite() throws Exception {
+    federate("patients");
+    start("north", "south");
+    complete("patients", "job submit --job ~job.yaml");
+    // These weights make the model worse by the validation loss, which ignores them.
+    complete(
+        "worse",
+        "job clone patients --name worse --from-head --set rounds=1 --set keep=best --set local.class-weights.ill=100");
+
+    assertThat(run(0, "job show worse" + FED))
+        .contains("has not changed the model")
+        .doesNotContain("discarded");
+    assertThat(run(0, "job show patients" + FED)).doesNotContain("has not changed the model");
+  }
+
   private void tune(String name, String from) throws IOException {
     Files.writeString(
         directory.resolve("job.yaml"),

@@ -9,6 +9,7 @@ import io.tributary.common.history.TrainingJob;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.JobClasses;
 import io.tributary.common.tls.SiteName;
+import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.Ledger;
@@ -99,13 +100,23 @@ public final class ModelNotes {
             .filter(site -> !inModel.contains(site))
             .sorted()
             .toList();
-    if (!discarded.isEmpty()) {
+    if (!discarded.isEmpty() && inModel.isEmpty() && keptInitialModel(job)) {
+      notes.add(
+          "The job has not changed the model, because no round had a better validation loss than the initial model. Give the sites more records, lower local.learning-rate, or state `keep: last`.");
+    } else if (!discarded.isEmpty()) {
       notes.add(
           "These sites sent sums or updates that were discarded, so they have not trained the model: "
               + Attendance.names(discarded)
               + ".");
     }
     return new Found(notes, discarded);
+  }
+
+  private boolean keptInitialModel(JobRow job) {
+    return new BestRound(job.spec(), JobViews.records(ledger, job))
+        .afterStop()
+        .filter(kept -> kept.outcome().equals("initial"))
+        .isPresent();
   }
 
   private Optional<String> comparison(JobRow job, HistoryFile file) {
