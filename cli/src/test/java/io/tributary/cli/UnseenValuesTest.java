@@ -108,11 +108,13 @@ class UnseenValuesTest {
         round: {cohort: 2}
         """);
     here.run(0, "simulate --job ~job.yaml --data ~t.csv --sites 2 --out ~run");
-    here.write("new.csv", "age,id\n50,a\n85,b\n,c\n500,d\n");
+    here.write("new.csv", "age,id\n50,a\n85,b\n,c\n500,d\n95,e\n15,f\n");
     assertThat(here.run(0, "predict --model ~run --data ~new.csv --explain"))
         .containsPattern("50,a,.*age \\+0\\.000 against 50,\n")
         .containsPattern("85,b,.* against 50,\n")
         .containsPattern(",c,.* against 50,age is missing: taken as 50 and flagged\n")
+        .containsPattern("95,e,.*age is outside")
+        .containsPattern("15,f,.*age is outside")
         .containsPattern("500,d,.*age is outside of the model's range");
   }
 }

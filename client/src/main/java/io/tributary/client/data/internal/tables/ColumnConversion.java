@@ -174,12 +174,13 @@ public final class ColumnConversion {
 
   /**
    * Whether the job does not expect a number: beyond its range, or four deviations. Knots are
-   * quantiles, with many a usual number beyond them, so there it is further out than they span.
+   * quantiles, with many a usual number beyond them, so there it is further out than a quarter of
+   * their span. The model has levelled off by then.
    */
   public boolean isOutside(float value) {
     if (feature.knots() != null) {
-      double span = lastKnot() - firstKnot();
-      return value < firstKnot() - span || value > lastKnot() + span;
+      double margin = (lastKnot() - firstKnot()) / 4;
+      return value < firstKnot() - margin || value > lastKnot() + margin;
     }
     if (feature.range() != null) {
       return value < feature.range().get(0).floatValue()
