@@ -37,7 +37,7 @@ public final class DraftedSettings {
     return settings.isEmpty()
         ? Optional.empty()
         : Optional.of(
-            "Epsilon does not cover settings that came from the data. If `job new` drafted the job, it took these from the data:  "
+            "Epsilon does not cover settings that came from the data. If `job new` drafted the job, it took these from the data: "
                 + String.join("; ", settings)
                 + ".");
   }
