@@ -61,7 +61,10 @@ class WebTrustTest {
   private Map<String, String> trusting(X509Bundle root) throws IOException {
     return Map.of(
         "SSL_CERT_FILE",
-        Files.writeString(directory.resolve("bundle.pem"), root.getCertificatePEM()).toString());
+        Files.writeString(
+                directory.resolve("bundle.pem"),
+                "# Bundles have comments.\n" + root.getCertificatePEM() + "\n# The end\n")
+            .toString());
   }
 
   private static String read(String address, Map<String, String> environment) throws IOException {

@@ -1,14 +1,17 @@
-package io.tributary.common.tls;
+package io.tributary.common.system;
 
 import static io.tributary.common.config.UserErrorException.failed;
 
 import io.tributary.common.config.OneLine;
+import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,9 +26,6 @@ import org.jspecify.annotations.NullMarked;
 /** The authorities for ordinary HTTPS: to an ingress, a sign-on provider or a model hub. */
 @NullMarked
 public final class TrustedRoots {
-
-  /** A system's whole bundle has a few hundred KiB. */
-  private static final int MAX_BUNDLE_BYTES = 4 << 20;
 
   /** Where Linux systems keep their trusted CAs. The Java in our archives does not read them. */
   private static final List<String> SYSTEM_BUNDLES =
@@ -65,15 +65,16 @@ public final class TrustedRoots {
     }
   }
 
-  static List<X509Certificate> inFile(Path file) {
-    try (InputStream in = Files.newInputStream(file)) {
-      byte[] bytes = in.readNBytes(MAX_BUNDLE_BYTES + 1);
-      if (bytes.length > MAX_BUNDLE_BYTES) {
-        throw failed(file + " is larger than " + MAX_BUNDLE_BYTES + " bytes: it is no PEM file");
-      }
-      return PemFiles.certificates(bytes, file.toString());
-    } catch (IOException e) {
-      throw failed(file + " cannot be read (" + OneLine.of(e) + ")", e);
+  private static List<X509Certificate> inFile(Path file) {
+    try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
+      return CertificateFactory.getInstance("X.509").generateCertificates(in).stream()
+          .map(X509Certificate.class::cast)
+          .toList();
+    } catch (IOException | CertificateException e) {
+      throw failed(
+          "the system's CAs in %s cannot be read (%s): name a PEM file of certificates by SSL_CERT_FILE"
+              .formatted(file, OneLine.of(e)),
+          e);
     }
   }
 
