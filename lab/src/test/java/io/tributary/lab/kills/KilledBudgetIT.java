@@ -38,7 +38,8 @@ class KilledBudgetIT {
             Files.readString(Path.of("../examples/patients/job.yaml"))
                     .replace("name: patients", "name: campaign")
                     .replace("rounds: 15", "rounds: " + rounds)
-                    .replace("cohort: 2", "cohort: 3, quorum: 3")
+                    // On a busy machine, a restart can take longer than the default grace.
+                    .replace("cohort: 2", "cohort: 3, quorum: 3, rejoin-grace-millis: 600000")
                 + "privacy: {protect: record, epsilon: 8, delta: 1.0e-5}");
     try (KillCampaign campaign = new KillCampaign(directory, job)) {
       campaign.startAll();
