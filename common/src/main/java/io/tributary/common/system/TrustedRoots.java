@@ -37,22 +37,28 @@ public final class TrustedRoots {
   private TrustedRoots() {}
 
   /**
-   * The authorities that Java or the operating system trusts. As in OpenSSL and Python, {@code
-   * SSL_CERT_FILE} replaces the system's bundle.
+   * The authorities that Java or the operating system trusts, and those in {@code SSL_CERT_FILE}.
+   * That only adds, because a site may have set it for another program.
    */
   public static List<X509Certificate> ofSystem(Map<String, String> environment) {
     List<X509Certificate> all = new ArrayList<>(ofJava());
     if (System.getProperty("javax.net.ssl.trustStore") != null) {
       return all; // a stated choice
     }
-    Stream.concat(Stream.ofNullable(environment.get("SSL_CERT_FILE")), SYSTEM_BUNDLES.stream())
+    all.addAll(inFirstReadable(SYSTEM_BUNDLES.stream()));
+    all.addAll(inFirstReadable(Stream.ofNullable(environment.get("SSL_CERT_FILE"))));
+    return all.stream().distinct().toList();
+  }
+
+  private static List<X509Certificate> inFirstReadable(Stream<String> files) {
+    return files
         .map(Path::of)
         .filter(
             file ->
                 Files.isRegularFile(file) && Files.isReadable(file) && file.toFile().length() > 0)
         .findFirst()
-        .ifPresent(file -> all.addAll(inFile(file)));
-    return all.stream().distinct().toList();
+        .map(TrustedRoots::inFile)
+        .orElse(List.of());
   }
 
   private static List<X509Certificate> ofJava() {
@@ -72,7 +78,7 @@ public final class TrustedRoots {
           .toList();
     } catch (IOException | CertificateException e) {
       throw failed(
-          "the system's CAs in %s cannot be read (%s): name a PEM file of certificates by SSL_CERT_FILE"
+          "the system's CAs in %s cannot be read (%s): it must be a PEM file of certificates"
               .formatted(file, OneLine.of(e)),
           e);
     }
