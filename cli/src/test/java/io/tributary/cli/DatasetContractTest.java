@@ -288,8 +288,8 @@ class DatasetContractTest {
               case ROWS -> "fill values; the classes";
               case ROWS_WITH_NUMBERS, TEXTS_WITH_NUMBERS, IMAGES_WITH_NUMBERS ->
                   "mean and deviation";
-              case CONVERSATIONS -> "did: the context length";
-              default -> "did: the classes";
+              case CONVERSATIONS -> "from the data: the context length";
+              default -> "from the data: the classes";
             });
   }
 
