@@ -220,7 +220,9 @@ class ReleasesTest {
    * history, and f0be87fc had no copy of that in the configuration.
    */
   private JsonNode withoutNewFiles(Release release, JsonNode answer) throws IOException {
-    if (!answer.has("bytes") || !answer.path("format").asText().equals("safetensors")) {
+    if (!release.isBefore("e80562da")
+        || !answer.has("bytes")
+        || !answer.path("format").asText().equals("safetensors")) {
       return answer;
     }
     Path export = directory.resolve(answer.get("out").asText());
