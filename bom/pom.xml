@@ -4,7 +4,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.tributary</groupId>
   <artifactId>tributary-bom</artifactId>
-  <version>0.3.0</version>
+  <version>0.4.0</version>
   <packaging>pom</packaging>
   <name>Tributary bill of materials</name>
   <description>One version for all of Tributary's libraries: import it in dependencyManagement.</description>
@@ -20,42 +20,42 @@
       <dependency>
         <groupId>io.tributary</groupId>
         <artifactId>tributary-common</artifactId>
-        <version>0.3.0</version>
+        <version>0.4.0</version>
       </dependency>
       <dependency>
         <groupId>io.tributary</groupId>
         <artifactId>tributary-certs</artifactId>
-        <version>0.3.0</version>
+        <version>0.4.0</version>
       </dependency>
       <dependency>
         <groupId>io.tributary</groupId>
         <artifactId>tributary-nd4j-libraries</artifactId>
-        <version>0.3.0</version>
+        <version>0.4.0</version>
       </dependency>
       <dependency>
         <groupId>io.tributary</groupId>
         <artifactId>tributary-training</artifactId>
-        <version>0.3.0</version>
+        <version>0.4.0</version>
       </dependency>
       <dependency>
         <groupId>io.tributary</groupId>
         <artifactId>tributary-transformer</artifactId>
-        <version>0.3.0</version>
+        <version>0.4.0</version>
       </dependency>
       <dependency>
         <groupId>io.tributary</groupId>
         <artifactId>tributary-client</artifactId>
-        <version>0.3.0</version>
+        <version>0.4.0</version>
       </dependency>
       <dependency>
         <groupId>io.tributary</groupId>
         <artifactId>tributary-coordinator</artifactId>
-        <version>0.3.0</version>
+        <version>0.4.0</version>
       </dependency>
       <dependency>
         <groupId>io.tributary</groupId>
         <artifactId>tributary-simulation</artifactId>
-        <version>0.3.0</version>
+        <version>0.4.0</version>
       </dependency>
     </dependencies>
   </dependencyManagement>
