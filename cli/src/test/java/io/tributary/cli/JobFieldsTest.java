@@ -9,6 +9,7 @@ import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.keys.DefaultsVersion;
 import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.HeadRules;
@@ -122,6 +123,7 @@ class JobFieldsTest {
     collect("", JobSpec.class, keys);
     assertThat(keys).hasSizeGreaterThan(80).contains("model.position.max-distance", "seed");
     collectKeysOfFineTuning(keys);
+    keys.add(DefaultsVersion.KEY);
     assertThat(keys).contains("model.from", "data.entities", "data.pairs", "data.window.width");
     String pages = page() + Files.readString(DOCUMENT.resolveSibling("algorithms.md"));
     assertThat(rows(pages).keySet()).containsExactlyInAnyOrderElementsOf(keys);

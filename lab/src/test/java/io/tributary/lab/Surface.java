@@ -1,6 +1,7 @@
 package io.tributary.lab;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import java.lang.reflect.Method;
 import java.lang.reflect.ParameterizedType;
@@ -76,6 +77,9 @@ final class Surface {
   }
 
   private void keys(String parent, Class<?> type) {
+    JsonIgnoreProperties steering = type.getAnnotation(JsonIgnoreProperties.class);
+    Stream.of(steering == null ? new String[0] : steering.value())
+        .forEach(key -> lines.add(parent + key));
     for (RecordComponent part :
         type.isRecord() ? type.getRecordComponents() : new RecordComponent[0]) {
       String key = parent + part.getName().replaceAll("(?=[A-Z])", "-").toLowerCase(Locale.ROOT);

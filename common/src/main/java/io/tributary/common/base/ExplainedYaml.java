@@ -48,6 +48,7 @@ public final class ExplainedYaml {
   public static String of(StatedJob stated, JobSpec job) {
     ExplainedYaml yaml = new ExplainedYaml(stated, job);
     JobMethod.name(job).ifPresent(name -> yaml.out.append("# method: " + name + "\n"));
+    stated.pinned().ifPresent(version -> yaml.out.append("# defaults: " + version + "\n"));
     JobMethod.warnings(stated, job).forEach(line -> yaml.out.append("# warning: " + line + "\n"));
     if (job.keep() == null && job.rounds() > 0 && job.analysis() == null) {
       yaml.out.append(

@@ -10,6 +10,7 @@ import io.tributary.common.algorithm.SiteSteps;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
+import io.tributary.common.job.internal.keys.DefaultsVersion;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.model.Architecture;
 import io.tributary.common.model.HeadRules;
@@ -70,9 +71,16 @@ public final class FineTuningDefaults {
 
     /** The releases that read {@code model.from}, newest first. */
     public enum Release {
-      F0BE87FC,
-      D3DFAFFE,
-      E71CF6D4;
+      F0BE87FC(DefaultsVersion.V0_3_0),
+      D3DFAFFE(DefaultsVersion.V0_2_0),
+      E71CF6D4(DefaultsVersion.V0_2_0);
+
+      /** The first version after it that a job can pin. */
+      private final DefaultsVersion next;
+
+      Release(DefaultsVersion next) {
+        this.next = next;
+      }
 
       /** The defaults that came after it. */
       public Set<NewDefault> laterDefaults() {
@@ -103,6 +111,10 @@ public final class FineTuningDefaults {
     NewDefault(Release lastWithout, Sites sites) {
       this.lastWithout = lastWithout;
       this.sites = sites;
+    }
+
+    DefaultsVersion since() {
+      return lastWithout.next;
     }
   }
 

@@ -134,6 +134,11 @@ public final class JobMethod {
   }
 
   private static String whyTrained(StatedJob stated, JobSpec job) {
+    Optional<String> pinned =
+        stated
+            .pinned()
+            .filter(any -> !stated.takes(FineTuningDefaults.NewDefault.SOLVED_HEAD_2))
+            .map(version -> "the job states defaults: " + version);
     // The defaults that go with a trained head are not its cause.
     JobSpec chosen = job;
     if (!Custom.isIn(job.aggregation(), job.server())) {
@@ -149,6 +154,7 @@ public final class JobMethod {
     } else if (job.data().features() != null && !stated.asksForSolvedHead()) {
       return obstacle
           .or(() -> TableDefaults.whyTrained(stated.keys()))
+          .or(() -> pinned)
           .orElse("a site that the job needs is older, or gives no exact sums");
     } else if (!stated.states("model.from")) {
       return obstacle.orElse(
@@ -158,6 +164,7 @@ public final class JobMethod {
     }
     return obstacle
         .or(() -> FineTuningDefaults.whyHeadIsTrained(stated))
+        .or(() -> pinned)
         .orElse(
             "the job takes the defaults of an earlier release, for an older site, a site's policy or a run that began with them");
   }

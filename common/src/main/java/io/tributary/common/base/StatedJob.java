@@ -12,6 +12,7 @@ import io.tributary.common.config.YamlTree;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.head.ClassMatch;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.keys.DefaultsVersion;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.job.internal.keys.TableDefaults;
 import io.tributary.common.model.BaseModel;
@@ -20,6 +21,7 @@ import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.older.marks.StatedMarks;
 import java.nio.charset.StandardCharsets;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -73,6 +75,14 @@ public record StatedJob(
     }
   }
 
+  public StatedJob {
+    try {
+      var unusedChecked = DefaultsVersion.in(keys);
+    } catch (IllegalArgumentException e) {
+      throw UserErrorException.usage(source + ": " + e.getMessage(), e);
+    }
+  }
+
   public static StatedJob of(ObjectNode keys, String source) {
     return new StatedJob(keys, source, null, null, null, ALL);
   }
@@ -91,7 +101,12 @@ public record StatedJob(
             : ConfigReader.readYamlText(yaml, JobSpec.class, source);
     StatedJob stated = of((ObjectNode) YamlTree.read(yaml, source, JobSpec.class), source);
     // A tree loses the spelling of a bare name such as 007 where a group of keys may stand too.
-    return asText == null || stated.gives(asText) ? stated : copyOf(asText);
+    if (asText == null || stated.gives(asText)) {
+      return stated;
+    }
+    StatedJob copy = copyOf(asText);
+    stated.pinned().ifPresent(version -> copy.keys.put(DefaultsVersion.KEY, version.toString()));
+    return copy;
   }
 
   boolean gives(JobSpec job) {
@@ -178,7 +193,26 @@ public record StatedJob(
 
   /** Whether a key that the job leaves open gets this default. */
   public boolean takes(NewDefault wanted) {
-    return defaults.contains(KebabCase.of(wanted));
+    return defaults.contains(KebabCase.of(wanted)) && !wanted.since().isAfterThatOf(keys);
+  }
+
+  public Optional<DefaultsVersion> pinned() {
+    return DefaultsVersion.in(keys);
+  }
+
+  /** Returns the value of the key {@code defaults} that keeps this job as it is, if one does. */
+  public Optional<DefaultsVersion> defaultsVersion() {
+    return pinned()
+        .or(
+            () ->
+                Stream.of(DefaultsVersion.values())
+                    .filter(version -> !isCopy() && takesThoseOf(version))
+                    .max(Comparator.naturalOrder()));
+  }
+
+  private boolean takesThoseOf(DefaultsVersion version) {
+    return Stream.of(NewDefault.values())
+        .allMatch(each -> takes(each) == (each.since().compareTo(version) <= 0));
   }
 
   /** Returns the {@link Submission#openKeys}. A list of sites states the cohort too. */
@@ -238,6 +272,7 @@ public record StatedJob(
     Pretrained known =
         unresolved()
             .flatMap(own -> other.checkpointFor(own, states("model.initial-weights")))
+            .filter(read -> read.weights() == null || takes(NewDefault.CONTINUED_HEAD))
             .orElse(null);
     boolean sameStart =
         (startsFromWeights() || (known != null && known.weights() != null))

@@ -4,6 +4,7 @@ import static io.tributary.common.config.UserErrorException.failed;
 import static io.tributary.common.config.UserErrorException.usage;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.core.JsonFactory;
@@ -40,6 +41,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.yaml.snakeyaml.LoaderOptions;
@@ -180,7 +182,7 @@ public final class ConfigReader {
       }
       ReadAs.Reading reading = Kinds.create(readAs.value(), Map.of());
       Predicate<JsonNode> complete = yaml == null ? reading::complete : reading::completeYaml;
-      if (complete.test(tree)) {
+      if (checked(complete::test, tree, source)) {
         // A plain tree of YAML has lost how texts such as 007 were written.
         JsonNode whole = yaml == null ? tree : YamlTree.read(bytes, source, type);
         boolean unusedChanged = complete.test(whole);
@@ -189,13 +191,17 @@ public final class ConfigReader {
         mapper = JSON;
       }
       T read = mapper.readValue(bytes, type);
-      try {
-        return type.cast(reading.meant(read, tree));
-      } catch (IllegalArgumentException e) {
-        throw usage(source + ": " + e.getMessage(), e);
-      }
+      return type.cast(checked(keys -> reading.meant(read, keys), tree, source));
     } catch (IOException e) {
       throw faults.of(e, tree);
+    }
+  }
+
+  private static <T> T checked(Function<JsonNode, T> reading, JsonNode keys, String source) {
+    try {
+      return reading.apply(keys);
+    } catch (IllegalArgumentException e) {
+      throw usage(source + ": " + e.getMessage(), e);
     }
   }
 
@@ -215,6 +221,13 @@ public final class ConfigReader {
             known.putAll(isUnwrapped(component) ? keys(mapper, part) : Map.of(key, part));
           });
       return known;
+    }
+    // These keys steer the reading, and the record does not keep them.
+    JsonIgnoreProperties steering = type.getRawClass().getAnnotation(JsonIgnoreProperties.class);
+    if (steering != null && type.getRawClass().isAnnotationPresent(ReadAs.class)) {
+      for (String key : steering.value()) {
+        known.put(key, mapper.constructType(String.class));
+      }
     }
     for (BeanPropertyDefinition property :
         mapper.getDeserializationConfig().introspect(type).findProperties()) {

@@ -1,6 +1,7 @@
 package io.tributary.common.job;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.algorithm.Aggregator;
 import io.tributary.common.algorithm.Algorithm;
@@ -21,6 +22,7 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.ReadAs;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.internal.keys.DefaultsVersion;
 import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.ModelConfig;
@@ -70,6 +72,7 @@ import java.util.regex.Pattern;
  *     records; default: none
  */
 @ReadAs(TaskJobs.Reading.class)
+@JsonIgnoreProperties(DefaultsVersion.KEY) // it chooses the other values, and no site gets it
 public record JobSpec(
     String name,
     Long seed,

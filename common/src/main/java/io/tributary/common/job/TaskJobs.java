@@ -7,6 +7,7 @@ import io.tributary.common.algorithm.UpdateRules;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.ReadAs;
+import io.tributary.common.job.internal.keys.DefaultsVersion;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.job.internal.keys.TableDefaults;
 import io.tributary.common.older.marks.StatedMarks;
@@ -58,6 +59,7 @@ public final class TaskJobs {
   public record Reading() implements ReadAs.Reading {
     @Override
     public boolean complete(JsonNode stated) {
+      var unusedChecked = DefaultsVersion.in(stated);
       return StudyKeys.fillCohort(stated);
     }
 
@@ -65,8 +67,9 @@ public final class TaskJobs {
     public boolean completeYaml(JsonNode stated) {
       boolean written = !JobKeys.hasAllDefaults(stated);
       boolean marked = written && StatedMarks.mark(stated, key -> true);
+      boolean maySolve = !DefaultsVersion.V0_3_0.isAfterThatOf(stated);
       boolean filled =
-          !TableDefaults.fillIn(stated, true, () -> TableDefaults.UNKNOWN_SITES).isEmpty();
+          !TableDefaults.fillIn(stated, maySolve, () -> TableDefaults.UNKNOWN_SITES).isEmpty();
       return complete(stated) || marked || filled;
     }
 
