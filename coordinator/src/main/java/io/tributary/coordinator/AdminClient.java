@@ -17,6 +17,7 @@ import io.tributary.common.history.Histories;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.keys.JobKeys;
+import io.tributary.common.model.BaseModel;
 import io.tributary.common.older.KnownFallbacks;
 import io.tributary.common.older.OlderTables;
 import io.tributary.common.page.PageServer;
@@ -173,8 +174,10 @@ public final class AdminClient implements JobReader {
       ModelUploads uploads =
           new ModelUploads((path, body) -> as(post(path, body), HomeBases.Upload.class));
       CachedStarts.find(job).ifPresent(uploads::sendStart);
-      uploads.sendBase(job.model().base(), uploaded);
-      Histories.ofBase(job.model().base()).ifPresent(this::upload);
+      for (BaseModel base : submission.bases()) {
+        uploads.sendBase(base, uploaded);
+        Histories.ofBase(base).ifPresent(this::upload);
+      }
     }
 
     return new RepeatedSubmission(SUBMISSION_PATIENCE, Duration.ofSeconds(1))

@@ -37,13 +37,14 @@ public final class DefaultCohort {
   public static Submission atStart(Path file, CoordinatorConfig coordinator, PrintWriter notes) {
     StatedJob stated = StatedJobs.read(file);
     Path home = Path.of(coordinator.home());
-    return StatedJobs.submission(
-        stated,
-        () ->
-            earlier(stated.keys().path("name").asText(), home)
-                .orElseGet(() -> said(enrolled(coordinator), notes)),
-        job -> startOf(job, coordinator),
-        BegunJobs.like(stated, () -> JobReader.of(home)));
+    return StatedJobs.withMergedFallbacks(
+        StatedJobs.submission(
+            stated,
+            () ->
+                earlier(stated.keys().path("name").asText(), home)
+                    .orElseGet(() -> said(enrolled(coordinator), notes)),
+            job -> startOf(job, coordinator),
+            BegunJobs.like(stated, () -> JobReader.of(home))));
   }
 
   /**

@@ -307,15 +307,13 @@ final class JobCommand extends Noun {
 
     @Override
     public Integer call() {
-      Submission submission = resolve(StatedJobs.read(job));
+      Submission submission = StatedJobs.withMergedFallbacks(resolve(StatedJobs.read(job)));
       JobSpec spec = submission.job();
-      Map<String, SiteCheck> checks =
-          coordinator().check(spec, submission.fallbacks(), submission.openKeys());
-      long able = checks.values().stream().filter(check -> check.refusal() == null).count();
-      JobSpec chosen =
-          submission.fallbacks().isEmpty()
-              ? spec
-              : coordinator().choice(spec, submission.fallbacks()).orElse(spec);
+      CheckedJob checked =
+          CheckedJob.of(submission, coordinator(), line -> err().println(BestRound.WARNING + line));
+      Map<String, SiteCheck> checks = checked.answers();
+      long able = checked.able();
+      JobSpec chosen = checked.job();
       // The keys of the JSON are the sites, so these lines stand beside it.
       PrintWriter notes = output.json() ? err() : out();
       JobMethod.name(chosen).ifPresent(name -> notes.println("method: " + name));
@@ -363,7 +361,7 @@ final class JobCommand extends Noun {
 
     private JobView submitFile(StatedJob stated) {
       try {
-        return submit(resolve(stated));
+        return submit(StatedJobs.withMergedFallbacks(resolve(stated)));
       } catch (UserErrorException e) {
         if (stated.continuedWeights() == null
             || !String.valueOf(e.getMessage()).startsWith("model.initial-weights")) {

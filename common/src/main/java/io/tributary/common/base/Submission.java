@@ -10,7 +10,9 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.job.internal.keys.JobKeys;
+import io.tributary.common.model.BaseModel;
 import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -140,6 +142,15 @@ public record Submission(
   /** The job, and then its fallbacks. */
   public List<JobSpec> choices() {
     return Stream.concat(Stream.of(job), fallbacks.stream()).toList();
+  }
+
+  /** Returns the base models of the job and of its fallbacks, one for each file. */
+  public List<BaseModel> bases() {
+    Map<String, BaseModel> byDigest = new LinkedHashMap<>();
+    choices().stream()
+        .flatMap(each -> Stream.ofNullable(each.model().base()))
+        .forEach(base -> byDigest.putIfAbsent(base.digest(), base));
+    return List.copyOf(byDigest.values());
   }
 
   /** The job's JSON. Any fallbacks are its first key, each as a merge patch (RFC 7386). */

@@ -8,9 +8,11 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.model.BaseModel;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -41,10 +43,55 @@ public final class EarlierDefaults {
         Optional.of(stated));
   }
 
+  /** Appends what the releases that merged a trained model into its base made of the same keys. */
+  public static Submission withFallbacksOn(StatedJob merged, Submission job) {
+    Stream<JobSpec> earlier =
+        Stream.of(Release.values())
+            .map(EarlierDefaults::forPolicies)
+            .filter(leftOut -> leftOut.contains(NewDefault.CONTINUED_HEAD))
+            .flatMap(leftOut -> without(leftOut, merged, job.job()).stream());
+    return new Submission(
+        job.job(),
+        Stream.concat(job.fallbacks().stream(), earlier).toList(),
+        job.openKeys(),
+        job.stated());
+  }
+
+  /** Returns a job whose stated keys are not known, with the fallbacks that it shows by itself. */
+  static Submission ofWhole(JobSpec job) {
+    return new Submission(
+        job, OlderTables.lack(job) ? ofTable(StatedJob.copyOf(job), job) : List.of());
+  }
+
+  /**
+   * A copy states its defaults too. Those of solving count as open if leaving them out changes
+   * nothing.
+   */
+  private static StatedJob withOpenMethod(StatedJob copy, JobSpec job) {
+    StatedJob open =
+        copy.edited(
+            List.of("rounds", "aggregation", "server", "update", "local"),
+            Map.of(),
+            "",
+            copy.source());
+    if (job.local().classWeights() != null) {
+      JobKeys.fill(open.keys(), "local.class-weights", job.local().classWeights());
+    }
+    return without(Set.of(), open, job)
+            .map(StatedTimes::unmarked)
+            .filter(StatedTimes.unmarked(job)::equals)
+            .isPresent()
+        ? open
+        : copy;
+  }
+
   /** A policy may decline exact sums, and older sites also lack knots and unseen values. */
   private static List<JobSpec> ofTable(StatedJob stated, JobSpec job) {
     return (Exchanges.areIn(job)
-            ? without(Set.of(NewDefault.SOLVED_TABLE), stated, job)
+            ? without(
+                Set.of(NewDefault.SOLVED_TABLE),
+                stated.isCopy() ? withOpenMethod(stated, job) : stated,
+                job)
             : Optional.of(job))
         .filter(trained -> !Exchanges.areIn(trained)).stream()
             .flatMap(trained -> Stream.concat(Stream.of(trained), OlderTables.of(trained).stream()))

@@ -3,7 +3,6 @@ package io.tributary.common.older;
 import io.tributary.common.base.Submission;
 import io.tributary.common.job.JobSpec;
 import java.lang.ref.WeakReference;
-import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Function;
@@ -33,6 +32,6 @@ public final class KnownFallbacks {
         .filter(entry -> entry.job().refersTo(job))
         .findAny()
         .map(entry -> entry.resolve().apply(job))
-        .orElseGet(() -> new Submission(job, List.of()));
+        .orElseGet(() -> EarlierDefaults.ofWhole(job));
   }
 }

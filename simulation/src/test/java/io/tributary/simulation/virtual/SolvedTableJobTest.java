@@ -41,6 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The claims of docs/design/solved-head.md on tables. */
 @Tag("slow")
@@ -264,12 +265,14 @@ class SolvedTableJobTest extends VirtualFederation {
     assertThat(logged()).contains("local.head", "a site's policy");
   }
 
-  @Test
-  void anOlderSiteGetsFeaturesThatItCanRead() {
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void anOlderSiteGetsFeaturesThatItCanRead(boolean withStatedKeys) {
     deployed = true;
     capabilitiesOfE =
         Caller.CAPABILITIES.stream().filter(each -> !each.equals(Caller.TABLES_2)).toList();
-    complete(job(TWO, ""), 5);
+    complete(withStatedKeys ? job(TWO, "") : JobSpec.fromYaml(yaml(TWO, "round: {cohort: 5}")), 5);
+
     assertThat(new String(row().spec().toJson(), StandardCharsets.UTF_8))
         .doesNotContain("knots", "solved")
         .contains("\"range\":[0.0,4.0]");

@@ -1,6 +1,7 @@
 package io.tributary.training.jobs;
 
 import io.tributary.common.base.StatedJob;
+import io.tributary.common.base.Submission;
 import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.history.Histories;
@@ -26,6 +27,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -84,11 +86,16 @@ public final class JobFiles {
    * directory.
    */
   public static JobSpec fromUntrustedYaml(String yaml, String source, IntSupplier sites) {
-    return resolve(StatedJobs.fromUntrustedYaml(yaml, source), sites);
+    return resolve(StatedJobs.fromUntrustedYaml(yaml, source), sites, job -> job);
   }
 
   private static JobSpec read(byte[] yaml, Path directory, String source, IntSupplier sites) {
-    return resolve(StatedJobs.withCheckpoint(StatedJob.parse(yaml, source), directory), sites);
+    return resolve(
+        StatedJobs.withCheckpoint(StatedJob.parse(yaml, source), directory),
+        sites,
+        job ->
+            StatedJobs.withMergedFallbacks(
+                job, read -> StatedJobs.withMergedBase(read, directory)));
   }
 
   static BaseImport imported(UnresolvedJob job, Path directory) {
@@ -97,9 +104,11 @@ public final class JobFiles {
         .orElseGet(() -> fromHub(job));
   }
 
-  private static JobSpec resolve(StatedJob stated, IntSupplier sites) {
+  private static JobSpec resolve(
+      StatedJob stated, IntSupplier sites, UnaryOperator<Submission> moreFallbacks) {
     JobSpec resolved = stated.resolve(sites).job();
-    KnownFallbacks.keep(resolved, today -> EarlierDefaults.withFallbacks(stated, today));
+    KnownFallbacks.keep(
+        resolved, today -> moreFallbacks.apply(EarlierDefaults.withFallbacks(stated, today)));
     return resolved;
   }
 

@@ -6,6 +6,7 @@ import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
 import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.TransformerConfig;
@@ -17,7 +18,9 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.NullMarked;
+import org.slf4j.LoggerFactory;
 
 /** Reads a job's stated keys with their checkpoint, and resolves them for a new or a begun run. */
 @NullMarked
@@ -35,10 +38,36 @@ public final class StatedJobs {
    * new base.
    */
   public static StatedJob withMergedBase(StatedJob read) {
+    return withMergedBase(read, Path.of(read.source()).toAbsolutePath().resolveSibling(""));
+  }
+
+  static StatedJob withMergedBase(StatedJob read, Path directory) {
     return withCheckpoint(
         new StatedJob(read.keys(), read.source(), null, null, read.impliedHead(), read.defaults())
             .taking(each -> each != FineTuningDefaults.NewDefault.CONTINUED_HEAD),
-        Path.of(read.source()).toAbsolutePath().resolveSibling(""));
+        directory);
+  }
+
+  /**
+   * Adds the jobs on a merged base to a file's fallbacks, since a site may have pinned their
+   * digests.
+   */
+  public static Submission withMergedFallbacks(Submission job) {
+    return withMergedFallbacks(job, StatedJobs::withMergedBase);
+  }
+
+  static Submission withMergedFallbacks(Submission job, UnaryOperator<StatedJob> merge) {
+    StatedJob stated = job.stated().orElseThrow();
+    if (stated.continuedWeights() == null || stated.pinned().isPresent()) {
+      return job;
+    }
+    try {
+      return EarlierDefaults.withFallbacksOn(merge.apply(stated), job);
+    } catch (UserErrorException e) {
+      LoggerFactory.getLogger(StatedJobs.class)
+          .debug("the job has no fallback on a merged base", e);
+      return job;
+    }
   }
 
   static StatedJob withCheckpoint(StatedJob stated, Path directory) {
@@ -83,13 +112,19 @@ public final class StatedJobs {
    * Returns the job with its fallbacks. One that has begun keeps the defaults that it began with.
    *
    * @param weights finds the model of a job's {@code model.initial-weights}
-   * @param begun the stored job of the same name
+   * @param stored the stored job of the same name
    */
   public static Submission submission(
       StatedJob written,
       IntSupplier sites,
       Function<JobSpec, Optional<ModelConfig>> weights,
-      Optional<Submission> begun) {
+      Optional<Submission> stored) {
+    // A file that pins other defaults means them, and is refused if they change the stored job.
+    Optional<Submission> begun =
+        stored.filter(
+            before ->
+                written.pinned().isEmpty()
+                    || written.pinned().equals(before.stated().flatMap(StatedJob::pinned)));
     StatedJob stated =
         begun
             .flatMap(Submission::stated)

@@ -1,6 +1,7 @@
 package io.tributary.coordinator.internal.housekeeping;
 
 import io.tributary.common.audit.Audit;
+import io.tributary.common.base.Submission;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
@@ -20,6 +21,7 @@ import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.store.DeletedJobs;
 import io.tributary.coordinator.store.HomeBases;
 import io.tributary.coordinator.store.ImportedModels;
+import io.tributary.coordinator.store.StoredFallbacks;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.AtomicMoveNotSupportedException;
@@ -143,17 +145,19 @@ public final class JobEraser {
   private List<String> moveToTrash(JobRow job, Set<String> awaited, Predicate<JobRow> mayName)
       throws IOException {
     move(CoordinatorHome.job(home, job.name()).root(), job);
-    Map<Path, String> shared = new TreeMap<>(ImportedModels.of(home).madeFor(job.spec()));
-    BaseModel base = job.spec().model().base();
-    if (base != null && Files.exists(new HomeBases(home).file(base))) {
-      shared.put(new HomeBases(home).file(base), base.digest());
+    Submission submitted = submitted(job);
+    Map<Path, String> shared = new TreeMap<>(ImportedModels.of(home).madeFor(submitted.job()));
+    for (BaseModel base : submitted.bases()) {
+      if (Files.exists(new HomeBases(home).file(base))) {
+        shared.put(new HomeBases(home).file(base), base.digest());
+      }
     }
     List<JobRow> others = ledger.jobs().stream().filter(other -> !deleted.contains(other)).toList();
     List<String> kept = new ArrayList<>();
     for (Map.Entry<Path, String> file : shared.entrySet()) {
       List<String> users =
           others.stream()
-              .filter(other -> startingPoints(other.spec()).contains(file.getValue()))
+              .filter(other -> mayStartFrom(other, file.getValue()))
               .map(other -> mayName.test(other) ? other.name() : "jobs outside your studies")
               .distinct()
               .toList();
@@ -170,6 +174,15 @@ public final class JobEraser {
       }
     }
     return kept;
+  }
+
+  private Submission submitted(JobRow job) {
+    return new StoredFallbacks(home).asSubmitted(job.runId(), job.spec());
+  }
+
+  private boolean mayStartFrom(JobRow job, String digest) {
+    return (job.state() == JobState.QUEUED ? submitted(job).choices() : List.of(job.spec()))
+        .stream().anyMatch(choice -> startingPoints(choice).contains(digest));
   }
 
   /** The digests of a job's base model and initial weights, where it has them. */

@@ -1,8 +1,11 @@
 package io.tributary.coordinator.internal.scheduling;
 
+import io.tributary.common.job.JobSpec;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -12,6 +15,11 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 record Poll(SortedMap<String, Willingness> willingness, Map<String, Long> sizes) {
+  /** Asks those of the connected sites that pass a test. */
+  interface Asker {
+    CompletableFuture<Poll> ask(JobSpec job, Predicate<String> sites);
+  }
+
   Poll() {
     this(new TreeMap<>(), new TreeMap<>());
   }

@@ -30,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -64,8 +65,7 @@ final class SharedDefaults {
   private final Map<String, Wait> waits = new HashMap<>(); // by run
   private final Map<String, CompletableFuture<JobSpec>> polls = new HashMap<>(); // by run
   private final Map<String, SortedSet<SiteName>> smallSites = new HashMap<>(); // by run
-  private Function<JobSpec, CompletableFuture<Poll>> poll =
-      job -> CompletableFuture.completedFuture(new Poll());
+  private Poll.Asker poll = (job, sites) -> CompletableFuture.completedFuture(new Poll());
 
   SharedDefaults(
       Path home,
@@ -98,7 +98,7 @@ final class SharedDefaults {
   }
 
   /** Names who asks the sites. It must answer on the owner's thread. */
-  void pollBy(Function<JobSpec, CompletableFuture<Poll>> sites) {
+  void pollBy(Poll.Asker sites) {
     poll = sites;
   }
 
@@ -180,7 +180,8 @@ final class SharedDefaults {
       Function<JobSpec, CompletableFuture<Poll>> ask =
           job ->
               asked.computeIfAbsent(
-                  job, any -> poll.apply(job).thenApply(found -> noteSmallSites(row, found)));
+                  job,
+                  any -> poll.ask(job, all -> true).thenApply(found -> noteSmallSites(row, found)));
       answer =
           fitted(submission, ask)
               .thenCompose(
@@ -266,7 +267,15 @@ final class SharedDefaults {
               if (!answers.containsValue(Willingness.OVER_LIMIT)
                   && !(answers.containsValue(Willingness.TOO_SMALL)
                       && OpenCohort.willing(answers) < needed)) {
-                return first;
+                Stream<JobSpec> texts =
+                    choices.stream()
+                        .skip(1)
+                        .map(
+                            job ->
+                                submission.takesAllSites()
+                                    ? openCohort(submission).draft(job)
+                                    : job);
+                return new AgreedFallback(answers, poll).among(texts.iterator(), first.join());
               }
               CompletableFuture<JobSpec> later =
                   mostAllowed(submission, choices.subList(1, choices.size()), ask);
@@ -293,7 +302,7 @@ final class SharedDefaults {
                         sites(chosen).stream()
                             .filter(site -> firstKnown(site, submission) > 0)
                             .toList()))
-            : "a site's policy declines newer ones. `tributary job check` names the site and its reason.";
+            : "a site's policy declines newer ones, or its steward has approved the earlier ones. `tributary job check` names the site and its reason.";
     String note =
         "The job takes earlier defaults for %s, because %s"
             .formatted(String.join(", ", submission.changedKeys(chosen)), cause);

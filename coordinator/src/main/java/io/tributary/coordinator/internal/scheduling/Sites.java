@@ -48,6 +48,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -237,16 +238,18 @@ public final class Sites {
         owner,
         () -> {
           jobs.membership().refresh();
-          return begin(StatedTimes.unmarked(defaults.choice(job)), /* tentative= */ false).done();
+          return begin(
+                  StatedTimes.unmarked(defaults.choice(job)), any -> true, /* tentative= */ false)
+              .done();
         });
   }
 
-  private CompletableFuture<Poll> poll(JobSpec job) {
-    Check check = begin(job, /* tentative= */ true);
+  private CompletableFuture<Poll> poll(JobSpec job, Predicate<String> asked) {
+    Check check = begin(job, asked, /* tentative= */ true);
     return check.done().thenApply(any -> check.poll());
   }
 
-  private Check begin(JobSpec job, boolean tentative) {
+  private Check begin(JobSpec job, Predicate<String> asked, boolean tentative) {
     long id = ++lastCheck;
     Check check =
         new Check(
@@ -256,7 +259,9 @@ public final class Sites {
             new Poll(),
             new CompletableFuture<>());
     checks.put(id, check);
-    check.awaited().removeIf(site -> !ValidationJob.trainsAt(job, site.value()));
+    check
+        .awaited()
+        .removeIf(site -> !ValidationJob.trainsAt(job, site.value()) || !asked.test(site.value()));
     if (!job.namedSites().isEmpty()) {
       jobs.membership().refresh();
       for (String site : job.namedSites()) {

@@ -14,6 +14,7 @@ import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.store.ImportedModels;
+import io.tributary.coordinator.store.StoredFallbacks;
 import io.tributary.coordinator.store.StoredHistories;
 import io.tributary.coordinator.store.StoredRemarks;
 import java.nio.file.Files;
@@ -73,8 +74,10 @@ public final class JobHistories {
   /** Writes down what a new job starts from, since those files may be deleted later. */
   public void keepStart(JobRow job) {
     Optional<BaseModel> base = Optional.ofNullable(job.spec().model().base());
-    if (base.flatMap(stored::ofBase).flatMap(ModelHistory::lastJob).isEmpty()) {
-      base.flatMap(Histories::ofBase).ifPresent(stored::keepOfBase);
+    for (BaseModel each : new StoredFallbacks(home).asSubmitted(job.runId(), job.spec()).bases()) {
+      if (stored.ofBase(each).flatMap(ModelHistory::lastJob).isEmpty()) {
+        Histories.ofBase(each).ifPresent(stored::keepOfBase);
+      }
     }
     if (job.spec().model().initialWeights() != null || base.flatMap(stored::ofBase).isPresent()) {
       stored.keepStart(job.runId(), traceStart(job, recorded -> true));
