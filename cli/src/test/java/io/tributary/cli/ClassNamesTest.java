@@ -160,7 +160,7 @@ class ClassNamesTest {
     work.write(
         "site.yaml",
         Files.readString(directory.resolve("site.yaml")).replace(", text: text, label: label", ""));
-    assertThat(work.run(3, "client data --config ~site.yaml --job ~table.yaml"))
+    assertThat(work.run(0, "client data --config ~site.yaml --job ~table.yaml"))
         .as("the exact sum of one row would show that row")
         .contains("exact sums need at least 10 training rows of a class")
         .containsPattern("only the training set has.*fraud");

@@ -5,6 +5,7 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.tributary.client.internal.analysis.AnalysisHistory;
 import io.tributary.client.internal.analysis.SiteAnalysis;
+import io.tributary.client.internal.consent.FileDigests;
 import io.tributary.client.internal.consent.HeadSumsReview;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.consent.TrustedSites;
@@ -30,12 +31,9 @@ import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.Statistics;
-import io.tributary.common.job.internal.JobStudy;
 import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.masks.Members;
-import io.tributary.common.older.StatedTimes;
 import io.tributary.common.program.RoundProgram;
-import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.Certificates;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.tls.TlsMaterial;
@@ -532,7 +530,7 @@ public record UpdateExplanation(
         Stream.of(MetricNames.LOSS, MetricNames.SCORES)
             .filter(name -> !PolicyChecks.lets(policy, name))
             .toList(),
-        Sha256.hex(JobStudy.without(StatedTimes.unmarked(offered)).toJson()),
+        FileDigests.of(offered),
         PolicyChecks.modelDigest(offered),
         null,
         null,

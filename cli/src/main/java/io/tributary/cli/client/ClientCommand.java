@@ -25,6 +25,7 @@ import io.tributary.client.TableReport;
 import io.tributary.client.UpdateExplanation;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.internal.consent.ApprovalFiles;
+import io.tributary.client.internal.consent.JobDifferences;
 import io.tributary.client.internal.consent.ReviewOpening;
 import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.process.TorchTrainer;
@@ -39,11 +40,11 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.JobYaml;
 import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.store.HomeLock;
-import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -188,7 +189,8 @@ final class ClientCommand extends Noun {
           (offered == null) != (job == null),
           "state either --job FILE, or a job that `tributary client jobs` shows");
       SiteConfig site = site();
-      JobSpec stated = offered == null ? JobFiles.read(job) : null;
+      FileAtSite file = offered == null ? new FileAtSite(job) : null;
+      JobSpec stated = file == null ? null : file.jobFor(site, err());
       if (stated != null && !asOffered(stated, site).equals(stated)) {
         return explainValidation(site, asOffered(stated, site));
       }
@@ -205,14 +207,22 @@ final class ClientCommand extends Noun {
       }
       UpdateExplanation explanation = explained(site, spec);
       String digest = offered == null ? explanation.jobDigest() : known;
+      boolean open = file != null && file.leavesCohortOpen();
+      List<String> notes = new ArrayList<>(open ? List.of(FileAtSite.OPEN_COHORT) : List.of());
       if (approvals != null) {
         approvals.shown(spec, digest);
+        ApprovalFiles files = new ApprovalFiles(site.homePath(), site.audit(Clock.systemUTC()));
+        if (open) {
+          files.leavesCohortOpen(digest);
+        }
+        JobDifferences.toApproved(files, spec, digest).ifPresent(notes::add);
       }
       String submittedBy = approvals == null ? null : approvals.find(digest).submittedBy();
       output.printCanonical(
           explanation,
           out -> {
             out.println(ReviewOpening.text(spec, submittedBy, explanation));
+            notes.forEach(note -> out.printf("%s%n%n", note));
             if (approvals != null) {
               out.printf(
                   "The job itself:%n%s%n", OneLine.ofEach(JobYaml.forReading(spec)).indent(2));
@@ -407,7 +417,8 @@ final class ClientCommand extends Noun {
 
     @Override
     public Integer call() {
-      JobSpec spec = job == null ? null : asOffered(JobFiles.read(job), site());
+      FileAtSite file = job == null ? null : new FileAtSite(job);
+      JobSpec spec = file == null ? null : asOffered(file.jobFor(site(), err()), site());
       Usage.require(
           spec == null || dataset == null || dataset.equals(spec.dataset()),
           "--dataset is "
@@ -429,13 +440,29 @@ final class ClientCommand extends Noun {
       }
       SiteConfig reported = spec == null ? site : all; // a job chooses its data set itself
       if (site.data() != null && site.data().holdsTable()) {
-        TableReport table = TableReport.of(reported, spec);
+        TableReport found = TableReport.of(reported, spec);
+        boolean couldTrain =
+            file != null
+                && found.worst() == DataProblem.Severity.REFUSED
+                && file.trainedInstead(requireNonNull(spec))
+                    .filter(trained -> exitCode(TableReport.of(reported, trained).worst()) == 0)
+                    .isPresent();
+        TableReport table = couldTrain ? withWarningsOnly(found) : found;
         output.printCanonical(table, out -> out.print(table.text()));
         return exitCode(table.worst());
       }
       DataReport report = DataReport.of(reported, spec);
       output.printCanonical(report, out -> out.print(report.text()));
       return exitCode(report.worst());
+    }
+
+    private static TableReport withWarningsOnly(TableReport report) {
+      return Kinds.with(
+          report,
+          "problems",
+          report.problems().stream()
+              .map(problem -> Kinds.with(problem, "severity", DataProblem.Severity.WARNING))
+              .toList());
     }
 
     private static int exitCode(DataProblem.Severity worst) {

@@ -4,6 +4,7 @@ import static io.tributary.client.internal.storage.FinishedModels.JOB_FILE;
 
 import io.tributary.client.Approvals;
 import io.tributary.client.SiteConfig;
+import io.tributary.client.internal.consent.FileDigests;
 import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.log.FormerRuns;
 import io.tributary.client.internal.log.SiteLog;
@@ -75,17 +76,17 @@ public record FinishedJob(JobSpec job, ModelDirectory model, int rounds, Instant
     Path model = directory(home, name);
     List<LogEntry> log = log(site, home, String.valueOf(model.getFileName()));
     String digest = log.get(0).jobDigest().hex();
+    Stream<byte[]> kept =
+        Stream.of(
+                model.resolve(JOB_FILE), site.homePath().resolve("jobs").resolve(digest + ".json"))
+            .flatMap(file -> json(file).stream());
     Stream<byte[]> candidates =
-        stated != null
-            ? Stream.of(JobStudy.without(stated).toJson())
-            : Stream.of(
-                    model.resolve(JOB_FILE),
-                    site.homePath().resolve("jobs").resolve(digest + ".json"))
-                .flatMap(file -> json(file).stream());
+        stated == null ? kept : Stream.concat(Stream.of(JobStudy.without(stated).toJson()), kept);
     JobSpec job =
         candidates
             .filter(json -> Sha256.hex(json).equals(digest))
             .map(JobSpec::fromJson)
+            .filter(ran -> stated == null || isOfFile(ran, stated))
             .findFirst()
             .orElseThrow(
                 () ->
@@ -96,6 +97,11 @@ public record FinishedJob(JobSpec job, ModelDirectory model, int rounds, Instant
     // The log of a solved head also has an entry for each exchange.
     int rounds = Math.min(job.rounds(), log.size() - 1);
     return new FinishedJob(job, new ModelDirectory(model), rounds, log.get(0).publishedAt());
+  }
+
+  private static boolean isOfFile(JobSpec ran, JobSpec file) {
+    String digest = FileDigests.of(file);
+    return digest.equals(FileDigests.of(ran)) || FileDigests.covering(ran).contains(digest);
   }
 
   /** Returns a finished job as its steward's files would list it, whether or not they do. */

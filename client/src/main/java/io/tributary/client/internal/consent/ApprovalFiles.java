@@ -32,11 +32,15 @@ import org.jspecify.annotations.Nullable;
  * jobs/DIGEST.read      `client explain` or the page has shown it
  * jobs/DIGEST.decision  who approved or refused it; one that cannot be read approves nothing
  * jobs/DIGEST.refused   it was once refused in this federation, so its coordinator hears the decision
+ * jobs/DIGEST.open      it was read from a file that leaves the cohort to the coordinator
+ * jobs/DIGEST.covered   the digest of such a file, whose decision holds while the job has none
  * </pre>
  */
 public final class ApprovalFiles {
   static final String REFUSED = ".refused";
 
+  private static final String OPEN = ".open";
+  private static final String COVERED = ".covered";
   private static final int MAX_UNREAD = 64;
   private static final int SHORT_DIGITS = 12;
 
@@ -60,6 +64,53 @@ public final class ApprovalFiles {
   }
 
   Optional<Decision> decision(String digest) {
+    return ownDecision(digest).or(() -> coveredBy(digest).flatMap(this::ownDecision));
+  }
+
+  /** The same for a job that may not be kept here yet. */
+  Optional<Decision> decision(JobSpec job, String digest) {
+    return decision(digest).or(() -> readFileOf(job, digest).flatMap(this::ownDecision));
+  }
+
+  private Optional<String> coveredBy(String digest) {
+    try {
+      return Optional.of(new String(read(digest + COVERED), StandardCharsets.UTF_8))
+          .filter(file -> file.matches("[0-9a-f]{64}"));
+    } catch (IOException e) {
+      return Optional.empty();
+    }
+  }
+
+  /** Returns the digest of a file that the steward has read, and that covers a job. */
+  private Optional<String> readFileOf(JobSpec job, String digest) {
+    return FileDigests.covering(job).stream()
+        .filter(file -> !file.equals(digest) && Files.exists(directory.resolve(file + OPEN)))
+        .findFirst();
+  }
+
+  /** Notes that the file of a job that was shown leaves its cohort to the coordinator. */
+  public void leavesCohortOpen(String digest) {
+    write(digest + OPEN, new byte[0]);
+    list().forEach(other -> job(other.digest()).ifPresent(job -> linkToFile(job, other.digest())));
+  }
+
+  private void linkToFile(JobSpec job, String digest) {
+    if (coveredBy(digest).isEmpty()) {
+      readFileOf(job, digest)
+          .ifPresent(
+              file -> {
+                audit.require(
+                    "site", "covered-job", "name", job.name(), "job", digest, "file", file);
+                write(digest + COVERED, file.getBytes(StandardCharsets.UTF_8));
+              });
+    }
+  }
+
+  String fileOrOwn(String digest) {
+    return coveredBy(digest).orElse(digest);
+  }
+
+  private Optional<Decision> ownDecision(String digest) {
     if (Files.notExists(directory.resolve(digest + ".decision"))) {
       return Optional.empty();
     }
@@ -83,14 +134,21 @@ public final class ApprovalFiles {
   void ask(JobSpec job, String digest, byte[] json, String submittedBy) throws IOException {
     if (job(digest).isPresent()) {
       keepSubmitter(digest, submittedBy);
+      linkToFile(job, digest);
     } else {
       DurableFiles.createOwnerOnlyDirectories(directory);
-      if (SiteHome.count(directory, "*.json") - SiteHome.count(directory, "*.read") >= MAX_UNREAD) {
+      // Nobody needs to read the job that a file covers, so each such file makes room for one.
+      if (SiteHome.count(directory, "*.json") - SiteHome.count(directory, "*.{read,open}")
+          >= MAX_UNREAD) {
         throw new IOException(
             MAX_UNREAD + " jobs in " + directory + " are unread: read or delete some");
       }
       keepSubmitter(digest, submittedBy);
       DurableFiles.writeOwnerOnly(directory.resolve(digest + ".json"), json);
+      linkToFile(job, digest);
+      if (coveredBy(digest).isPresent() && decision(digest).isPresent()) {
+        return;
+      }
       audit.event(
           "waits",
           job.name(),
@@ -136,15 +194,16 @@ public final class ApprovalFiles {
     if (Files.notExists(directory)) {
       return;
     }
+    for (Path file : SiteHome.newestFirst(directory, "*.{labels*,refused,open,covered,seeds}")) {
+      Files.delete(file);
+    }
     for (Path file : SiteHome.newestFirst(directory, "*.{json,submitter,read,decision}")) {
       String digest = file.getFileName().toString().replaceFirst("\\.[a-z]+$", "");
       if (decision(digest).map(Decision::approved).orElse(true)) {
         Files.delete(file);
       }
     }
-    for (Path file : SiteHome.newestFirst(directory, "*.{labels*,refused}")) {
-      Files.delete(file);
-    }
+
     DurableFiles.syncDirectory(directory);
   }
 
@@ -159,6 +218,7 @@ public final class ApprovalFiles {
       Files.deleteIfExists(directory.resolve(digest + LabelFiles.FOUND));
       Files.deleteIfExists(directory.resolve(digest + ".json"));
       Files.deleteIfExists(directory.resolve(digest + ".submitter"));
+      Files.deleteIfExists(directory.resolve(digest + COVERED));
     }
   }
 
@@ -222,6 +282,11 @@ public final class ApprovalFiles {
                     job.name().equals(word)
                         || (word.length() >= SHORT_DIGITS && job.digest().startsWith(word)))
             .toList();
+    // A file and the jobs that it covers are one job to the steward.
+    if (found.size() > 1
+        && found.stream().map(job -> fileOrOwn(job.digest())).distinct().count() == 1) {
+      found = found.stream().filter(job -> coveredBy(job.digest()).isEmpty()).toList();
+    }
     if (found.size() != 1) {
       throw UserErrorException.usage(
           found.isEmpty()
@@ -241,7 +306,11 @@ public final class ApprovalFiles {
   public void shownTo(String who, JobSpec job, String digest) {
     audit.require(who, "read-job", "name", job.name(), "job", digest);
     if (job(digest).isEmpty()) {
-      write(digest + ".json", JobStudy.without(job).toJson());
+      write(
+          digest + ".json",
+          digest.equals(FileDigests.of(job))
+              ? FileDigests.bytes(job)
+              : JobStudy.without(job).toJson());
     }
     write(digest + ".read", new byte[0]);
   }
@@ -258,6 +327,17 @@ public final class ApprovalFiles {
   /** The same without the reading, for a finished job that the policy had let in. */
   public synchronized void decide(
       String who, Entry job, boolean approved, @Nullable String reason) {
+    keepDecision(who, job, approved, reason);
+    // A refusal reaches the file too, or the same job could come back with another cohort.
+    String file = approved ? job.digest() : fileOrOwn(job.digest());
+    for (Entry other : list()) {
+      if (!other.digest().equals(job.digest()) && fileOrOwn(other.digest()).equals(file)) {
+        keepDecision(who, other, approved, reason);
+      }
+    }
+  }
+
+  private void keepDecision(String who, Entry job, boolean approved, @Nullable String reason) {
     // Work begins only after the line "approved", and has stopped before the line "refused".
     Object[] facts = {
       "name",

@@ -1,14 +1,17 @@
 package io.tributary.client.internal.consent;
 
+import com.google.protobuf.ByteString;
 import io.tributary.client.SitePolicy;
 import io.tributary.client.TaskExecutor;
 import io.tributary.client.internal.home.SiteHome;
+import io.tributary.client.internal.terms.RecentKeys;
 import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.TaskCancelledException;
 import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.audit.Audit;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.exchange.Exchanges;
@@ -16,11 +19,14 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.program.Release;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.store.DurableFiles;
+import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.TaskId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -38,12 +44,35 @@ public final class JobMeter {
   private final SiteDatasets datasets;
   private final @Nullable Path home;
   private final Clock clock;
+  private final Map<Digest, String> pinnedFiles = RecentKeys.map();
 
   /** The home is null in a simulation, whose policy has no such bounds. */
   public JobMeter(SiteDatasets datasets, @Nullable Path home, Clock clock) {
     this.datasets = datasets;
     this.home = home;
     this.clock = clock;
+  }
+
+  /**
+   * Notes which pin covers a task's job. The order's own job has this site's steps, and so another
+   * digest.
+   */
+  public void admitted(TaskOrder order, ByteString offeredJob) {
+    List<String> pins = datasets.policyFor(order.terms().job()).jobs();
+    if (pins != null) {
+      FileDigests.covering(JobSpec.fromJson(offeredJob.toByteArray())).stream()
+          .filter(pins::contains)
+          .findFirst()
+          .ifPresent(file -> pinnedFiles.put(order.jobDigest(), file));
+    }
+  }
+
+  /** The jobs that one file covers share their counts, or each cohort would start them anew. */
+  private Path fileOf(Digest job) {
+    Path own = Objects.requireNonNull(home).resolve("jobs").resolve(job.hex() + ".used");
+    String file =
+        pinnedFiles.getOrDefault(job, new ApprovalFiles(home, Audit.NONE).fileOrOwn(job.hex()));
+    return Files.exists(own) ? own : own.resolveSibling(file + ".used");
   }
 
   /**
@@ -55,8 +84,7 @@ public final class JobMeter {
     if (policy.maxRounds() == null && policy.maxBytes() == null && policy.maxHours() == null) {
       return work;
     }
-    Path file =
-        Objects.requireNonNull(home).resolve("jobs").resolve(order.jobDigest().hex() + ".used");
+    Path file = fileOf(order.jobDigest());
     return control -> {
       Used before = used(file);
       boolean sums = order.stage().isExchange();

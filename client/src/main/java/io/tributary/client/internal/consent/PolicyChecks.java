@@ -13,7 +13,6 @@ import io.tributary.common.job.internal.JobStudy;
 import io.tributary.common.masks.Members;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.Feature;
-import io.tributary.common.older.StatedTimes;
 import io.tributary.common.program.Release;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.store.Sha256;
@@ -149,8 +148,9 @@ public final class PolicyChecks {
         && !allows(
             policy.jobs(),
             job.name(),
-            Stream.of(job, StatedTimes.unmarked(job))
-                .map(each -> Sha256.hex(JobStudy.without(each).toJson()))
+            Stream.concat(
+                    Stream.of(Sha256.hex(JobStudy.without(job).toJson()), FileDigests.of(job)),
+                    FileDigests.covering(job).stream())
                 .toList());
   }
 

@@ -319,10 +319,14 @@ public final class SiteConsent {
 
   /** What the steward says. */
   public Answer approval(Digest job) {
+    return approval(job, () -> approvals.decision(job.hex()));
+  }
+
+  private Answer approval(Digest job, Supplier<Optional<ApprovalFiles.Decision>> decision) {
     return !needsApproval(job)
         ? new Answer(Verdict.VERDICT_AGREES, "")
-        : approvals
-            .decision(job.hex())
+        : decision
+            .get()
             .map(
                 made ->
                     new Answer(
@@ -335,7 +339,7 @@ public final class SiteConsent {
   private Answer answer(AnnouncedRun run, boolean busy) {
     String reason = run.finding().reason();
     return switch (run.finding().kind()) {
-      case FITS -> permission(run.job, run.digest, busy);
+      case FITS -> permission(run.job, approval(run.digest), busy);
       case READING, POSTPONED -> new Answer(Verdict.VERDICT_RESTS, reason);
       // Even a bare decline would tell of the records, so it waits for the steward too.
       case UNFIT_RECORDS ->
@@ -346,8 +350,7 @@ public final class SiteConsent {
     };
   }
 
-  private Answer permission(JobSpec job, Digest digest, boolean busy) {
-    Answer answer = approval(digest);
+  private Answer permission(JobSpec job, Answer answer, boolean busy) {
     return QuietHours.quietAt(datasets.policyFor(job).quietHours(), clock.instant())
         .filter(any -> answer.agrees() && !busy)
         .map(hours -> new Answer(Verdict.VERDICT_RESTS, "quiet hours, " + hours))
@@ -367,18 +370,19 @@ public final class SiteConsent {
     Digest digest = Digest.sha256(json);
     try {
       JobSpec job = read(digest, json);
+      Answer approval = approval(digest, () -> approvals.decision(job, digest.hex()));
       // An approved job is examined anyway, and its tasks must not wait for that again.
       Optional<String> objection =
           examiner
               .objection(job)
-              .or(() -> approval(digest).agrees() ? Optional.empty() : examiner.repeat(job));
+              .or(() -> approval.agrees() ? Optional.empty() : examiner.repeat(job));
       if (objection.isPresent()) {
         return objection.map(why -> new Answer(Verdict.VERDICT_REFUSES, why));
       }
       if (asksSteward) {
         askSteward(job, digest, json, "");
       }
-      return Optional.of(permission(job, digest, false)).filter(answer -> !answer.agrees());
+      return Optional.of(permission(job, approval, false)).filter(answer -> !answer.agrees());
     } catch (UserErrorException | IllegalArgumentException | ArithmeticException e) {
       return Optional.of(new Answer(Verdict.VERDICT_REFUSES, OneLine.of(e)));
     } catch (IOException e) {

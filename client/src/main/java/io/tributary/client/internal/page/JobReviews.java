@@ -3,6 +3,7 @@ package io.tributary.client.internal.page;
 import io.tributary.client.Approvals;
 import io.tributary.client.UpdateExplanation;
 import io.tributary.client.internal.consent.ApprovalFiles;
+import io.tributary.client.internal.consent.JobDifferences;
 import io.tributary.client.internal.consent.LabelFiles;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.consent.ReviewOpening;
@@ -116,6 +117,8 @@ final class JobReviews {
     JobSpec job = approvals.job(entry.digest()).orElseThrow(JobReviews::unknown);
     String yaml = OneLine.ofEach(JobYaml.forReading(job));
     Map<String, String> request = ReviewOpening.request(job, entry.submittedBy());
+    JobDifferences.toApproved(approvals, job, entry.digest())
+        .ifPresent(text -> request.put("What has changed", text));
     Map<String, Integer> lacking = labels.show(entry.digest());
     boolean sent = labels.sent(entry.digest()).containsAll(lacking.keySet());
     if (!reading.tryAcquire()) {

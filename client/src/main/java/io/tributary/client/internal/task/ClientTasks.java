@@ -651,6 +651,7 @@ public final class ClientTasks {
       }
       lastTerms = order.terms();
       consent.policies().keep(order.jobDigest(), lastTerms.job());
+      meter.admitted(order, offer.getJobJson());
       if (task.id.kind() == TaskId.Kind.TRAIN
           && lastTerms.job().algorithmUsed() instanceof FedBuff buffered) {
         task.lastRound =
