@@ -185,6 +185,62 @@ def _seed_secretly(generator: str, secret: str) -> None:
         torch.set_rng_state(state)
 
 
+def _replace_everywhere(replacements: dict[int, Any]) -> None:
+    """Replaces objects, known by their ids, in all modules, also where one was imported under another name."""
+    for module in list(sys.modules.values()) if replacements else ():
+        if issubclass(type(module), type(sys)):
+            names = object.__getattribute__(module, "__dict__")  # vars() would load a lazy module
+            names.update({key: replacements[id(old)] for key, old in list(names.items()) if id(old) in replacements})
+
+
+class _SeededShuffles:
+    """Lets a data function's seed decide one generator's shuffles. Its other draws may be noise, and stay secret."""
+
+    FUNCTIONS = {
+        "random": ("getstate", "setstate", "shuffle", "sample"),
+        "numpy.random": ("get_state", "set_state", "shuffle", "permutation", "choice"),
+        "torch": ("get_rng_state", "set_rng_state", "randperm"),
+    }
+
+    def __init__(self, generator: str) -> None:
+        module, (get, put, *names) = sys.modules[generator], self.FUNCTIONS[generator]
+        self.get, self.put = getattr(module, get), getattr(module, put)
+        self.public: Any = None
+        self.untouched = ""
+        stand_ins = {name: self._stand_in(name, getattr(module, name)) for name in names}
+        self.pairs = [(getattr(module, name), stand_ins[name]) for name in names]
+        if generator == "numpy.random":  # scikit-learn calls the object behind NumPy's functions
+            methods = {name: staticmethod(each) for name, each in stand_ins.items()}
+            shared = module.mtrand._rand
+            self.pairs.append((shared, type("RandomState", (module.RandomState,), methods)(shared._bit_generator)))
+        _replace_everywhere({id(old): new for old, new in self.pairs})
+
+    def _stand_in(self, name: str, function: Callable[..., Any]) -> Callable[..., Any]:
+        def shuffle(*arguments: Any, **keywords: Any) -> Any:
+            replaces = name == "choice" and (arguments[2] if len(arguments) > 2 else keywords.get("replace", True))
+            if self.public is None or replaces:
+                return function(*arguments, **keywords)
+            secret = self.get()
+            self.put(self.public)
+            try:
+                return function(*arguments, **keywords)
+            finally:
+                self.public = self.get()
+                self.put(secret)
+
+        return shuffle
+
+    def state(self) -> str:
+        return json.dumps(self.get(), default=lambda array: array.tolist())
+
+    def drew_secretly(self) -> bool:
+        return self.public is not None and self.state() != self.untouched
+
+    def close(self) -> None:
+        self.public = None
+        _replace_everywhere({id(new): old for old, new in self.pairs})
+
+
 class _Seedings:
     """Mixes a real site's secret into the seeds that a trainer sets, as transformers' Trainer does with 42."""
 
@@ -197,13 +253,14 @@ class _Seedings:
     }
     NOTICE = (
         "the trainer or one of its libraries sets a seed. This site mixes a secret into it, or its noise would be"
-        " public. A split of the data that must stay the same in every call needs a generator of its own, such as"
-        " np.random.default_rng(42)"
+        " public. Only a data function's shuffles follow the seed. Any other split of the data needs a generator of"
+        " its own, such as np.random.default_rng(42)"
     )
 
     def __init__(self) -> None:
         self.secret: Optional[str] = None
         self.watched: set[str] = set()
+        self.shuffles: Optional[dict[str, _SeededShuffles]] = None  # only while a data function runs
         self.told, self.process, self.lock = False, os.getpid(), threading.RLock()
 
     @contextlib.contextmanager
@@ -213,6 +270,18 @@ class _Seedings:
             yield
         finally:
             self.secret = before
+
+    @contextlib.contextmanager
+    def preparing_data(self) -> Iterator[None]:
+        self.shuffles = {}
+        try:
+            yield
+        finally:
+            for shuffles in self.shuffles.values():
+                if shuffles.drew_secretly():
+                    self._tell()
+                shuffles.close()
+            self.shuffles = None
 
     def call(self, task: Callable[[dict], Any], order: dict) -> Any:
         if "secret" not in order:
@@ -224,7 +293,6 @@ class _Seedings:
         return self.call(task, order) if sys.modules.get("torch") and "torch" not in self.watched else answer
 
     def _watch(self) -> None:
-        """Replaces the seeding functions in all modules, also where one was imported under another name."""
         importlib.import_module("numpy.random")
         stand_ins = {}
         for generator in self.FUNCTIONS.keys() - self.watched:
@@ -232,26 +300,41 @@ class _Seedings:
                 self.watched.add(generator)
                 for function in (getattr(module, name) for name in self.FUNCTIONS[generator]):
                     stand_ins[id(function)] = self._stand_in(generator, function)
-        for module in list(sys.modules.values()) if stand_ins else ():
-            if issubclass(type(module), type(sys)):
-                names = object.__getattribute__(module, "__dict__")  # vars() would load a lazy module
-                names.update({key: stand_ins[id(old)] for key, old in list(names.items()) if id(old) in stand_ins})
+        _replace_everywhere(stand_ins)
 
     def _stand_in(self, generator: str, function: Callable[..., Any]) -> Callable[..., Any]:
         @functools.wraps(function)
         def seed(*arguments: Any, **keywords: Any) -> Any:
             with self.lock:
                 secret = self.secret
+                shuffles = self._shuffles_of(generator) if secret else None
+                if shuffles and shuffles.drew_secretly():
+                    self._tell()
                 with self.mixed_with(None):
                     result = function(*arguments, **keywords)
+                    if shuffles:
+                        shuffles.public = shuffles.get()
                     stated = next(iter((*arguments, *keywords.values())), None)
                     if secret and stated is not None:
                         # Within a call, equal seeds still give equal numbers: code shuffles x and y alike by that.
                         _seed_secretly(generator, f"{secret} {stated}")
-                        self._tell()
+                        if self.shuffles is None:
+                            self._tell()
+                        elif shuffles:
+                            shuffles.untouched = shuffles.state()
+                    elif shuffles:
+                        shuffles.public = None
             return result
 
         return seed
+
+    def _shuffles_of(self, generator: str) -> Optional[_SeededShuffles]:
+        if self.shuffles is None or generator == "torch.cuda":
+            return None
+        generator = generator.replace("torch.random", "torch")
+        if generator not in self.shuffles:
+            self.shuffles[generator] = _SeededShuffles(generator)
+        return self.shuffles[generator]
 
     def _tell(self) -> None:
         if not self.told and os.getpid() == self.process:  # each worker of a DataLoader seeds itself
@@ -609,7 +692,10 @@ class _Pipes:
                     self.say("hello", {"version": 1, "software": software[:100]})
                 elif word != "cancel":
                     task = {"plan": self.plan, "train": self.train, "evaluate": self.evaluate}[word]
-                    self.say(*_seedings.call(task, body))
+                    word, answer = _seedings.call(task, body)
+                    if _seedings.told and "secret" in body and "metrics" in answer:
+                        answer["metrics"]["mixed-seed"] = 1
+                    self.say(word, answer)
             except Refused as refusal:
                 self.say("refused", {"reason": str(refusal).strip()[:150] or "no reason given"})
             except _Cancelled:
@@ -623,7 +709,8 @@ class _Pipes:
             raise Refused("the job's tensors are not those of this trainer's model")
         if "secret" in body:  # a function may give the data, and add noise to it
             _seed_task(body, None)
-        self.training, self.held_out = self.shares(self.job, body.get("site"))
+        with _seedings.preparing_data():
+            self.training, self.held_out = self.shares(self.job, body.get("site"))
         noise = {"noisy": True} if "noise" in body.get("site", {}) else {}
         if noise:
             random = _numpy().random.default_rng([self.job["seed"] % 2**64, body["site"]["index"]])

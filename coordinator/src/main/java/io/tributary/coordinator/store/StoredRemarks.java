@@ -21,7 +21,9 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class StoredRemarks {
-  private static final int FORMAT = 1;
+  /** Format 2 adds {@code mixesSeeds}. A file without it keeps format 1. */
+  private static final int FORMAT = 2;
+
   private static final AtomicLong CHANGES = new AtomicLong();
 
   /**
@@ -29,10 +31,14 @@ public final class StoredRemarks {
    *
    * @param withdrawn the day on which its steward's withdrawal arrived, while that holds
    * @param labels of its data, which the job lacks
+   * @param mixesSeeds whether its trainer drew secret numbers in spite of a seed
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
-  public record Remark(@Nullable String withdrawn, List<String> labels) {
-    public static final Remark NONE = new Remark(null, List.of());
+  public record Remark(
+      @Nullable String withdrawn,
+      List<String> labels,
+      @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean mixesSeeds) {
+    public static final Remark NONE = new Remark(null, List.of(), false);
 
     public Remark {
       labels = List.copyOf(labels);
@@ -59,7 +65,7 @@ public final class StoredRemarks {
     }
     try {
       Stored stored = Json.MAPPER.readValue(file(runId).toFile(), Stored.class);
-      if (stored.format() != FORMAT || stored.sites() == null) {
+      if (stored.format() < 1 || stored.format() > FORMAT || stored.sites() == null) {
         throw new IOException("it is damaged, or of a newer version");
       }
       return stored.sites();
@@ -78,10 +84,11 @@ public final class StoredRemarks {
   public void keep(String runId, String site, Remark remark) {
     SortedMap<String, Remark> all = of(runId);
     all.put(site, remark);
+    int format = all.values().stream().anyMatch(Remark::mixesSeeds) ? FORMAT : 1;
     try {
       DurableFiles.createOwnerOnlyDirectories(directory);
       DurableFiles.writeOwnerOnly(
-          file(runId), Json.MAPPER.writeValueAsBytes(new Stored(FORMAT, all)));
+          file(runId), Json.MAPPER.writeValueAsBytes(new Stored(format, all)));
     } catch (IOException e) {
       throw StoredHistories.failed(file(runId), e);
     }

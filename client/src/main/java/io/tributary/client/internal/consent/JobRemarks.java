@@ -16,12 +16,17 @@ import java.util.function.Supplier;
 import org.slf4j.LoggerFactory;
 
 /**
- * Collects what a site has to say of jobs, also of ended ones: its steward's refusals, and the
- * labels that may leave.
+ * Collects what a site has to say of jobs, also of ended ones: its steward's refusals, its
+ * trainer's mixed seeds, and the labels that may leave.
  */
 public final class JobRemarks implements Supplier<List<JobRemark>> {
   /** They share a frame with the catalogue. The newest come first. */
   private static final int MAX_BYTES = 100 << 10;
+
+  /** The metric by which a trainer says that it drew secret numbers in spite of its own seed. */
+  public static final String MIXED_SEED = "mixed-seed";
+
+  private static final String SEEDS = ".seeds";
 
   private final Path directory;
   private final ApprovalFiles approvals;
@@ -33,6 +38,12 @@ public final class JobRemarks implements Supplier<List<JobRemark>> {
     this.labels = new LabelFiles(home, Audit.NONE);
   }
 
+  public void seedWasMixed(Digest job) {
+    if (Files.notExists(directory.resolve(job.hex() + SEEDS))) {
+      ApprovalFiles.write(directory, job.hex() + SEEDS, new byte[0]);
+    }
+  }
+
   @Override
   public List<JobRemark> get() {
     List<JobRemark> all = new ArrayList<>();
@@ -41,7 +52,8 @@ public final class JobRemarks implements Supplier<List<JobRemark>> {
       JobRemark.Builder remark =
           JobRemark.newBuilder()
               .setJobDigest(Digest.fromHex(digest).toProto())
-              .addAllLabels(labels.sent(digest));
+              .addAllLabels(labels.sent(digest))
+              .setMixesSeeds(Files.exists(directory.resolve(digest + SEEDS)));
       approvals
           .decision(digest)
           .filter(any -> Files.exists(directory.resolve(digest + ApprovalFiles.REFUSED)))
@@ -65,7 +77,8 @@ public final class JobRemarks implements Supplier<List<JobRemark>> {
       return !Files.isDirectory(directory)
           ? List.of()
           : SiteHome.newestFirst(
-                  directory, "*{" + ApprovalFiles.REFUSED + "," + LabelFiles.SENT + "}")
+                  directory,
+                  "*{" + ApprovalFiles.REFUSED + "," + LabelFiles.SENT + "," + SEEDS + "}")
               .stream()
               .map(file -> String.valueOf(file.getFileName()).replaceFirst("\\..*", ""))
               .filter(name -> name.matches("[0-9a-f]{64}"))

@@ -1,6 +1,7 @@
 package io.tributary.client.internal.storage;
 
 import io.tributary.client.SitePolicy;
+import io.tributary.client.internal.consent.JobRemarks;
 import io.tributary.client.internal.home.BaseCache;
 import io.tributary.client.internal.home.LocalState;
 import io.tributary.client.internal.home.ModelDownload;
@@ -102,6 +103,11 @@ public interface ClientStorage {
   default <T, E extends Exception> T saving(
       JobSpec job, @Nullable String run, String task, WorkScope.Body<T, E> body) throws E {
     return work().isPresent() ? work().get().scope(job.name(), run, task).run(body) : body.run();
+  }
+
+  /** What the site says of its jobs; empty in a simulation. */
+  default Optional<JobRemarks> remarks() {
+    return Optional.empty();
   }
 
   /** A job has ended without a model. */

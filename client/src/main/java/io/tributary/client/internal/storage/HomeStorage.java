@@ -4,6 +4,7 @@ import static io.tributary.common.config.UserErrorException.failed;
 
 import io.tributary.client.SitePolicy;
 import io.tributary.client.internal.analysis.FrozenRows;
+import io.tributary.client.internal.consent.JobRemarks;
 import io.tributary.client.internal.home.BaseCache;
 import io.tributary.client.internal.home.LocalState;
 import io.tributary.client.internal.home.ModelCache;
@@ -381,5 +382,10 @@ public final class HomeStorage implements ClientStorage {
   private static String runOf(Path log) {
     String name = log.getFileName().toString();
     return name.substring(0, name.length() - LogFile.SUFFIX.length());
+  }
+
+  @Override
+  public Optional<JobRemarks> remarks() {
+    return Optional.of(new JobRemarks(home.outbox().getParent()));
   }
 }

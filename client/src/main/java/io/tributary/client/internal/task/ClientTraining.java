@@ -224,7 +224,11 @@ public final class ClientTraining {
       }
       return stored.get();
     }
-    TrainedUpdate made = new LocalRound(order, site, weights, trainer, control).make(storage, run);
+    LocalRound round = new LocalRound(order, site, weights, trainer, control);
+    TrainedUpdate made = round.make(storage, run);
+    if (round.mixedASeed() && datasets.policyFor(order.terms().job()).metrics() == null) {
+      storage.remarks().ifPresent(remarks -> remarks.seedWasMixed(order.jobDigest()));
+    }
     if (results.isPresent()) {
       results.get().keepUpdate(order, made);
     }

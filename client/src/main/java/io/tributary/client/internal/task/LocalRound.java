@@ -1,5 +1,6 @@
 package io.tributary.client.internal.task;
 
+import io.tributary.client.internal.consent.JobRemarks;
 import io.tributary.client.internal.home.LocalState;
 import io.tributary.client.internal.storage.ClientStorage;
 import io.tributary.client.internal.terms.TaskOrder;
@@ -69,6 +70,10 @@ final class LocalRound implements Algorithm.Site {
     this.weights = offered.length == count ? offered : Arrays.copyOf(offered, count);
     this.serverVector =
         Arrays.copyOfRange(offered, count, count + (int) (job.sentVectorBytes() / Float.BYTES));
+  }
+
+  boolean mixedASeed() {
+    return metrics.containsKey(JobRemarks.MIXED_SEED);
   }
 
   /** Trains, and keeps the state that goes with the update. */

@@ -87,7 +87,10 @@ final class SiteRemarks {
     }
     List<String> labels = said.getLabelsList().stream().filter(JobClasses::canBeClass).toList();
     StoredRemarks.Remark now =
-        new StoredRemarks.Remark(withdrawn, labels.isEmpty() ? before.labels() : labels);
+        new StoredRemarks.Remark(
+            withdrawn,
+            labels.isEmpty() ? before.labels() : labels,
+            before.mixesSeeds() || said.getMixesSeeds());
     if (now.equals(before) || changes.merge(site, 1, Integer::sum) > MAX_CHANGES) {
       return;
     }

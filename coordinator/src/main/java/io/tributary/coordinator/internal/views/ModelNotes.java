@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -68,6 +69,7 @@ public final class ModelNotes {
 
   private Found read(JobRow job, Optional<RoundRecord> newest) {
     List<String> notes = new ArrayList<>(sentLabels(job).stream().toList());
+    mixedSeeds(job).ifPresent(notes::add);
     HistoryFile file =
         job.state().isEnded() && ModelHistory.trains(job.spec())
             ? histories.current(job).orElse(null)
@@ -134,12 +136,24 @@ public final class ModelNotes {
         .flatMap(kept -> ContinuedScores.sentence(spec, records.get(0).heldOut(), kept.heldOut()));
   }
 
+  private List<String> sitesThatSay(JobRow job, Predicate<StoredRemarks.Remark> said) {
+    return remarks.of(job.runId()).entrySet().stream()
+        .filter(site -> said.test(site.getValue()))
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  private Optional<String> mixedSeeds(JobRow job) {
+    return Optional.of(sitesThatSay(job, StoredRemarks.Remark::mixesSeeds))
+        .filter(sites -> !sites.isEmpty())
+        .map(
+            sites ->
+                "The trainer at %s sets a seed, and gets other numbers than that seed gives, so that its noise stays secret. If it keeps test rows back by that seed, they may be trained on. See Seeds in docs/reference/python.md."
+                    .formatted(Attendance.names(sites)));
+  }
+
   private Optional<String> sentLabels(JobRow job) {
-    List<String> senders =
-        remarks.of(job.runId()).entrySet().stream()
-            .filter(site -> !site.getValue().labels().isEmpty())
-            .map(Map.Entry::getKey)
-            .toList();
+    List<String> senders = sitesThatSay(job, remark -> !remark.labels().isEmpty());
     return senders.isEmpty()
         ? Optional.empty()
         : Optional.of(
