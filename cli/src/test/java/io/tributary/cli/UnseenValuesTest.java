@@ -52,8 +52,8 @@ class UnseenValuesTest {
     return here.run(0, "simulate --job ~job.yaml --data ~sites --partition by-file --out ~run");
   }
 
-  private List<String> answers() {
-    return here.run(0, "predict --model ~run --data ~new.csv")
+  private List<String> answers(int exitCode) {
+    return here.run(exitCode, "predict --model ~run --data ~new.csv")
         .lines()
         .filter(line -> !line.startsWith("warning"))
         .toList();
@@ -62,7 +62,7 @@ class UnseenValuesTest {
   @Test
   void aDraftTrainsAtSitesWithOtherValuesAndAnswersEveryRowThatItCan() throws IOException {
     assertThat(train("")).contains("job y completed");
-    List<String> answers = answers();
+    List<String> answers = answers(0);
     assertThat(answers.get(1)).matches("60,raised,no,(yes|no),0\\.\\d+,0\\.\\d+,");
     assertThat(answers.get(2)).matches("60,paused,no,(yes|no),.*paused.*taken as other\"");
     assertThat(answers.get(4)).startsWith("old,never,no,,,,").contains("no number: no answer");
@@ -74,7 +74,7 @@ class UnseenValuesTest {
   @Test
   void draftedTreesAnswerEveryRow() throws IOException {
     assertThat(train(" --analysis trees")).contains("540 rows, they are: dose (7)");
-    List<String> answers = answers();
+    List<String> answers = answers(0);
     assertThat(answers.subList(1, 45)).allMatch(line -> line.matches(".*,0\\.\\d+,0\\.\\d+,.*"));
     assertThat(answers.get(2)).contains("taken as other");
     assertThat(answers.get(4)).endsWith("which is no number: taken as missing\"");
@@ -83,12 +83,13 @@ class UnseenValuesTest {
   }
 
   @Test
-  void aRegressionAnswersAllButTheRowsThatItCannotRead() throws IOException {
+  void aRegressionAnswersAllButTheRowsThatItCannotReadAndThenFails() throws IOException {
     here.write("t.csv", HEADER + rows(600, UnseenValuesTest::dose));
     here.write("new.csv", HEADER + ODD_ROWS);
     here.run(0, "job new --from ~t.csv --label y --analysis logistic --out ~job.yaml");
     here.run(0, "simulate --job ~job.yaml --data ~t.csv --sites 2 --out ~run");
-    List<String> answers = answers();
+
+    List<String> answers = answers(1);
     assertThat(answers.get(1)).matches("60,raised,no,(yes|no),0\\.\\d+,0\\.\\d+,");
     assertThat(answers.get(2)).startsWith("60,paused,no,,,,").contains("does not list");
   }
@@ -116,5 +117,25 @@ class UnseenValuesTest {
         .containsPattern("95,e,.*age is outside")
         .containsPattern("15,f,.*age is outside")
         .containsPattern("500,d,.*age is outside of the model's range");
+  }
+
+  @Test
+  void aModelWithoutKnotsWritesItsAnswersAndFailsForAnUnknownValueButNotForAGap()
+      throws IOException {
+    here.write("t.csv", HEADER + rows(100, UnseenValuesTest::dose));
+    here.write(
+        "job.yaml",
+        "{name: a, rounds: 1, model: {preset: logistic-regression}, data: {features: [{name: dose, values: [never, steady, raised]}], label: {name: y, classes: [no, yes]}}}");
+    here.run(0, "simulate --job ~job.yaml --data ~t.csv --sites 2 --out ~run");
+    here.write("gap.csv", HEADER + rows(50, i -> i == 49 ? "" : dose(i)));
+    here.write("few.csv", HEADER + rows(50, i -> i == 49 ? "paused" : dose(i)));
+    here.write("many.csv", HEADER + rows(20_000, i -> i == 19_999 ? "paused" : dose(i)));
+
+    assertThat(here.run(0, "predict --model ~run --data ~gap.csv"))
+        .contains("1 of 50 rows have no answer");
+    assertThat(here.run(1, "predict --model ~run --data ~many.csv --out ~out.csv"))
+        .contains("Answered 19999 of 20000", "dose has \"paused\"");
+    assertThat(here.directory().resolve("out.csv")).content().hasLineCount(20_001);
+    assertThat(here.run(1, "evaluate --model ~run --data ~few.csv")).contains("accuracy", "paused");
   }
 }

@@ -12,6 +12,7 @@ import io.tributary.client.data.SiteData;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableReading;
 import io.tributary.client.predict.internal.kinds.AskedModel;
+import io.tributary.client.predict.internal.kinds.RowPredictor;
 import io.tributary.client.scoring.FittedScores;
 import io.tributary.client.scoring.Subgroups;
 import io.tributary.client.scoring.TestAdvice;
@@ -24,6 +25,7 @@ import io.tributary.client.train.internal.data.ScoringSet;
 import io.tributary.common.analysis.FittedModel;
 import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.config.ThreadsVariable;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.ModelConfig;
@@ -40,6 +42,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -113,6 +116,7 @@ final class EvaluateCommand extends Verb {
   @Mixin private TableOptions tables;
   @Mixin private Output output;
 
+  private Optional<String> misfit = Optional.empty();
   private final Counted shown = new Counted();
   private final ScoringProgress progress = shown::at;
   private final List<String> warnings = new ArrayList<>();
@@ -140,12 +144,15 @@ final class EvaluateCommand extends Verb {
       json.put("answers", samples);
     }
     json.put("warnings", warnings);
-    return output.print(
-        json,
-        out -> {
-          out.print(scores.text());
-          samples.forEach(sample -> out.print("\n" + sample.text()));
-        });
+    int exitCode =
+        output.print(
+            json,
+            out -> {
+              out.print(scores.text());
+              samples.forEach(sample -> out.print("\n" + sample.text()));
+            });
+    misfit.ifPresent(why -> err().println("tributary: " + why));
+    return misfit.isPresent() ? UserErrorException.Kind.FAILED.exitCode() : exitCode;
   }
 
   private void warn(String warning) {
@@ -164,6 +171,7 @@ final class EvaluateCommand extends Verb {
     AnalysisRules rules =
         AnalysisState.in(new ModelDirectory(model)).orElseThrow().header().plan().rules();
     Table table = tables.read(data);
+    misfit = RowPredictor.misfit(asked, table);
     LiveLine.show(shown);
     return FittedScores.of(fitted, rules.outcome(), table, subgroupColumn, this::warn, progress);
   }
@@ -175,6 +183,7 @@ final class EvaluateCommand extends Verb {
           "columns with scale: site are scaled by this data's own mean and deviation, as at a new site");
     }
     Table rows = tables.read(data);
+    misfit = RowPredictor.misfit(asked, rows);
     SiteData read = new SiteData(rows, null);
     ScoringSet records = RowData.testSet(read, table, "--data " + data, this::warn);
     Subgroups subgroups = null;

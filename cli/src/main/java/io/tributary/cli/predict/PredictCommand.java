@@ -65,6 +65,9 @@ import picocli.CommandLine.Option;
     },
     footer = {
       "",
+      "Exit 1: no row has an answer, or a table has cells that the model cannot read.",
+      "A model with knots or unseen values passes over such cells, with a warning.",
+      "",
       "Examples:",
       "  tributary predict --model DIR --data new.csv --out answers.csv",
       "  tributary predict --model DIR --config site.yaml --data new.csv --explain",
@@ -121,6 +124,7 @@ final class PredictCommand extends Verb {
   private boolean ofAnalysis;
   private long rows;
   private long unanswered;
+  private Optional<String> misfit = Optional.empty();
 
   @Override
   public Integer call() throws IOException {
@@ -198,6 +202,16 @@ final class PredictCommand extends Verb {
               rows,
               out,
               unanswered == 0 ? "" : "; the column note says why not all");
+    }
+    if (misfit.isPresent()) {
+      throw UserErrorException.failed(
+          misfit.get() + ". All rows were written, and the column note names those cells");
+    }
+    if (out == null && unanswered > 0) {
+      err()
+          .printf(
+              "warning: %s of %s rows have no answer; the column note says why%n",
+              unanswered, rows);
     }
     return unanswered == rows ? UserErrorException.Kind.FAILED.exitCode() : 0;
   }
@@ -309,6 +323,7 @@ final class PredictCommand extends Verb {
                   Parts.MAX_ROWS,
                   (part, cells) -> {
                     List<Prediction> answers = predictor.predictTable(part);
+                    misfit = misfit.or(() -> RowPredictor.misfit(asked, part));
                     List<String> reasons =
                         explain
                             ? ((NetworkRowPredictor) predictor).explain(part)

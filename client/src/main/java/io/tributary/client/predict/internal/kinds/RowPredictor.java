@@ -2,10 +2,13 @@ package io.tributary.client.predict.internal.kinds;
 
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.Table;
+import io.tributary.client.data.TableReading;
 import io.tributary.client.data.cells.Numeral;
 import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.client.predict.Prediction;
 import io.tributary.client.predict.Predictor;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.Feature;
 import java.math.BigDecimal;
 import java.util.ArrayList;
@@ -15,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +45,29 @@ public abstract sealed class RowPredictor implements Predictor<Map<String, ?>, P
 
   /** Refuses a table in which a whole column is missing or misread, and warns of other findings. */
   public abstract void check(Table table, Consumer<DataProblem> warnings);
+
+  /**
+   * Says why a command must fail for a table: it has a cell that the model cannot read. Scripts
+   * rely on that for a model without knots and unseen values. The others are made to pass over such
+   * cells.
+   */
+  public static Optional<String> misfit(AskedModel model, Table table) {
+    List<Feature> features =
+        model
+            .fitted()
+            .map(fitted -> fitted.inputs().stream().map(AnalysisRules.Variable::feature).toList())
+            .orElseGet(() -> model.description().table().features());
+    if (table.holdsPictures()
+        || features.stream()
+            .anyMatch(feature -> feature.knots() != null || feature.unseen() != null)) {
+      return Optional.empty();
+    }
+    return new TableReading(table, IntStream.range(0, table.rows()), features, null)
+        .problems().stream()
+            .filter(problem -> problem.severity() != DataProblem.Severity.WARNING)
+            .findFirst()
+            .map(problem -> OneLine.of(problem.toString(), Integer.MAX_VALUE));
+  }
 
   /** Answers each row of a table that has the model's columns. */
   public abstract List<Prediction> predictTable(Table table);
