@@ -49,9 +49,7 @@ public final class OlderClones {
     if (TunedDefaults.followsData(job)) {
       yieldDefaults(tree, set.keySet(), keepMayBeDefault);
     }
-    if (set.containsKey("sites") && !set.containsKey("round") && !set.containsKey("round.cohort")) {
-      followSites(job, tree, set.containsKey("round.quorum"));
-    }
+    followSites(job, tree, set.keySet());
     if (set.containsKey("data.classes")
         && set.keySet().stream().noneMatch(key -> key.startsWith("model.head"))
         && job.model().base() != null
@@ -140,11 +138,14 @@ public final class OlderClones {
     }
   }
 
-  /**
-   * A stored job states its cohort. One that stood for all sites, or is too large now, follows the
-   * new list.
-   */
-  private static void followSites(JobSpec before, ObjectNode clone, boolean quorumIsSet) {
+  /** A stated cohort that stood for all sites, or is too large now, follows a clone's new list. */
+  public static void followSites(JobSpec before, ObjectNode clone, Set<String> set) {
+    if (!set.contains("sites")
+        || set.contains("round")
+        || set.contains(Submission.COHORT)
+        || !JobKeys.has(clone, Submission.COHORT)) {
+      return;
+    }
     int sites = clone.path("sites").size();
     int cohort = before.round().cohort();
     boolean tookAll = before.analysis() != null || cohort == before.namedSites().size();
@@ -152,7 +153,9 @@ public final class OlderClones {
         && (tookAll || cohort > sites)
         && clone.get("round") instanceof ObjectNode round) {
       round.put("cohort", sites);
-      if (!quorumIsSet && before.round().quorum() >= Math.min(cohort, sites)) {
+      if (!set.contains(Submission.QUORUM)
+          && round.has("quorum")
+          && before.round().quorum() >= Math.min(cohort, sites)) {
         round.put("quorum", sites);
       }
     }

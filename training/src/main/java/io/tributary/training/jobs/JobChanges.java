@@ -73,6 +73,7 @@ public final class JobChanges {
     }
     try {
       StatedJob edited = stated.edited(unset, set, "--set", "the cloned job");
+      OlderClones.followSites(source.job(), edited.keys(), set.keySet());
       return resolve.apply(
           set.containsKey("model.from") || stated.continuedWeights() != null
               ? StatedJobs.withCheckpoint(edited, Path.of(""))
