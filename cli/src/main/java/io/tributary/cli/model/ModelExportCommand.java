@@ -3,6 +3,7 @@ package io.tributary.cli.model;
 import io.tributary.cli.Output;
 import io.tributary.cli.Verb;
 import io.tributary.cli.options.NewOutput;
+import io.tributary.common.base.TextWindows;
 import io.tributary.common.history.Histories;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.ModelDescription;
@@ -125,6 +126,12 @@ final class ModelExportCommand extends Verb {
               format == ModelExport.Format.PEFT
                   ? "note: the adapter was trained on a 4-bit base: for the same answers, load the base with BitsAndBytesConfig(load_in_4bit=True, bnb_4bit_quant_type=\"nf4\", bnb_4bit_use_double_quant=True)"
                   : "warning: the adapter was trained on a 4-bit base but is merged into the base as it is stored, so the answers differ somewhat: --format peft keeps them");
+    }
+    if (description.model() != null && description.model().head().window() != null) {
+      err()
+          .printf(
+              "warning: this model reads a text in windows of %d tokens. A plain pipeline of transformers does not, so it may answer longer texts differently: use the code in %s%n",
+              TextWindows.length(description.model()), out.resolve("README.md"));
     }
     Histories.of(named).warnings().forEach(warning -> err().println("warning: " + warning));
     if (nameSites
