@@ -166,4 +166,44 @@ class StatedKeysTest {
     assertThat(read(onPage)).isEqualTo(read(inFile));
     assertThat(read(onPage + PRIVATE)).isEqualTo(read(inFile + PRIVATE));
   }
+
+  @Test
+  void aClonesStatedCohortFollowsItsSites() throws IOException {
+    here.write("job.yaml", draft + "sites: [a, b]\nround: {cohort: 2}");
+    try (CoordinatorServer server = serve("home")) {
+      here.run(0, "job submit --job ~job.yaml" + CONFIG);
+      here.run(0, "job clone first --name more --set sites=[a,b,c]" + CONFIG);
+      here.run(0, "job clone first --name some --set sites=[a,b,c] --set round.cohort=2" + CONFIG);
+      assertThat(server.jobs().spec("more").join().round().cohort()).isEqualTo(3);
+      assertThat(server.jobs().spec("some").join().round().cohort()).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void aDraftTakesKeysAndIsNotWrittenWithAWrongOne() throws IOException {
+    String command = "job new --from ~sites --model ~m --name first --out ~set.yaml";
+    assertThat(here.run(2, command + " --set roundz=7")).contains("unknown key roundz");
+    assertThat(here.run(2, command + " --set rounds=-1")).contains("rounds is -1");
+    here.run(0, command + " --set rounds=7" + SET_PRIVATE);
+    assertThat(JobFiles.read(here.directory().resolve("set.yaml")))
+        .isEqualTo(read(draft + PRIVATE + "rounds: 7"));
+  }
+
+  @Test
+  void aRunNamesItsPinnedDefaultsAndDoesNotGoOnWithOthers() throws IOException {
+    String simulate = "simulate --job ~job.yaml --data ~sites --rounds 1 --out ~";
+    here.write("job.yaml", draft + "defaults: 0.2.0");
+    here.run(0, simulate + "old");
+    here.write("job.yaml", draft + "defaults: 0.3.0");
+    here.run(0, simulate + "new");
+
+    assertThat(here.directory().resolve("old/report.md"))
+        .content()
+        .containsPattern("defaults\\W+0\\W+2\\W+0");
+    assertThat(here.run(3, simulate + "old")).contains("window");
+    assertThat(here.run(0, "model export --model ~old --format peft --out ~a"))
+        .doesNotContain("pipeline");
+    assertThat(here.run(0, "model export --model ~new --format peft --out ~b"))
+        .contains("pipeline");
+  }
 }

@@ -12,21 +12,28 @@ import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TextCorpus;
 import io.tributary.client.sources.ImageCorpus;
+import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
 import io.tributary.common.job.DataRules;
 import io.tributary.common.job.Objective;
+import io.tributary.common.job.internal.keys.DraftText;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.JobReader;
+import io.tributary.coordinator.form.Draft;
 import io.tributary.coordinator.job.RoundRecord;
 import java.io.File;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Matcher;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -122,6 +129,13 @@ final class JobNewCommand extends Verb {
       description =
           "The number of sites. Default: the job takes all; with --from-statistics, the sites that answered; with --analysis, inferred from the files or a site column, or else 2.")
   private Integer sites;
+
+  @Option(
+      names = "--set",
+      paramLabel = "KEY=VALUE",
+      description =
+          "State a key of the job, such as rounds=10; VALUE is YAML. May be repeated. Scripts should use this, and not edit the draft's text.")
+  private Map<String, String> set = new LinkedHashMap<>();
 
   @Option(names = "--out", description = "The file to make; never overwritten. Default: print it.")
   private Path out;
@@ -268,6 +282,19 @@ final class JobNewCommand extends Verb {
     err().println("warning: " + OneLine.of(warning.toString(), Integer.MAX_VALUE));
   }
 
+  /** The page's check needs no download, but takes only a name on the hub. */
+  private static void requireValid(String job) {
+    boolean fineTunes =
+        UnresolvedJob.of(job.getBytes(StandardCharsets.UTF_8), Draft.SOURCE).isPresent();
+    List<Draft.Problem> problems =
+        Draft.ofYaml(
+                fineTunes ? DraftText.with(job, Map.of("model.from", "the-model")) : job, Set.of())
+            .problems();
+    if (!problems.isEmpty()) {
+      throw UserErrorException.usage("--set does not fit " + problems.get(0).message());
+    }
+  }
+
   private int write(String job, String reveals) throws IOException {
     LiveLine.finish();
     String study =
@@ -275,7 +302,11 @@ final class JobNewCommand extends Verb {
             ? STUDY_HINT
             : STUDY_HINT.replaceFirst(
                 "# dataset: .*", Matcher.quoteReplacement("dataset: " + Word.yaml(tables.dataset)));
-    NewOutput.text(out, out(), text -> text.write(job + study));
+    String whole = DraftText.with(job + study, set);
+    if (!set.isEmpty()) {
+      requireValid(whole);
+    }
+    NewOutput.text(out, out(), text -> text.write(whole));
     if (out != null) {
       List<String> remarks = JobDraft.remarks(job);
       remarks.stream().limit(SHOWN_REMARKS).forEach(out()::println);
