@@ -24,6 +24,7 @@ import io.tributary.client.SitePolicy;
 import io.tributary.client.TableReport;
 import io.tributary.client.UpdateExplanation;
 import io.tributary.client.data.DataProblem;
+import io.tributary.client.data.internal.conversations.ConversationFiles;
 import io.tributary.client.internal.consent.ApprovalFiles;
 import io.tributary.client.internal.consent.JobDifferences;
 import io.tributary.client.internal.consent.ReviewOpening;
@@ -452,7 +453,14 @@ final class ClientCommand extends Noun {
         return exitCode(table.worst());
       }
       DataReport report = DataReport.of(reported, spec);
-      output.printCanonical(report, out -> out.print(report.text()));
+      output.printCanonical(
+          report,
+          out -> {
+            if (report.conversations() != null) {
+              ConversationFiles.roles(site.data()).ifPresent(out::println);
+            }
+            out.print(report.text());
+          });
       return exitCode(report.worst());
     }
 

@@ -11,6 +11,7 @@ import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TextCorpus;
+import io.tributary.client.data.internal.conversations.ConversationFiles;
 import io.tributary.client.sources.ImageCorpus;
 import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.OneLine;
@@ -183,14 +184,17 @@ final class JobNewCommand extends Verb {
       DataSource source = tables.texts(from, textColumns, label);
       TextCorpus corpus = new TextCorpus(source);
       if (corpus.holdsConversations()) {
-        return write(
-            ChatDraft.of(corpus, from, model, name, sites),
-            "its context length comes from your conversations.");
+        String draft = ChatDraft.of(corpus, from, model, name, sites);
+        corpus.warnings().forEach(this::warn);
+        if (out != null) {
+          ConversationFiles.roles(source).ifPresent(out()::println);
+        }
+        return write(draft, "its context length comes from your conversations.");
       }
       if (LanguageModelDraft.isWanted(corpus, wanted)) {
-        return write(
-            LanguageModelDraft.of(corpus, from, model, name, sites),
-            "it may tell the name and the language of your texts.");
+        String draft = LanguageModelDraft.of(corpus, from, model, name, sites);
+        corpus.warnings().forEach(this::warn);
+        return write(draft, "it may tell the name and the language of your texts.");
       }
       if (asksForTexts || source.text() != null || corpus.isPlainlyTexts()) {
         return write(

@@ -43,6 +43,11 @@ final class RunPrinter implements RunListener {
   }
 
   @Override
+  public void note(String text) {
+    err.println(text);
+  }
+
+  @Override
   public void warning(String text) {
     if (ending.isNews(text)) {
       err.println("warning: " + text);

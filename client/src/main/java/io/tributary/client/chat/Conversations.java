@@ -5,6 +5,7 @@ import io.tributary.client.data.AnnotatedText;
 import io.tributary.client.data.ConversationReport;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TextLengths;
+import io.tributary.client.data.internal.files.DataProblems;
 import io.tributary.client.data.internal.texts.StoredTexts;
 import io.tributary.client.data.internal.texts.TextStore;
 import io.tributary.common.config.UserErrorException;
@@ -33,9 +34,14 @@ import org.slf4j.LoggerFactory;
 public final class Conversations {
   private static final Logger LOG = LoggerFactory.getLogger(Conversations.class);
 
+  private static final int SAMPLED = 200;
   private static final Derived<Encoded> KEPT = new Derived<>();
 
-  private record Encoded(ChatExamples examples, ConversationReport report, AtomicBoolean warned) {}
+  private record Encoded(
+      ChatExamples examples,
+      ConversationReport report,
+      Optional<String> unwritable,
+      AtomicBoolean warned) {}
 
   private final TextStore texts;
 
@@ -103,7 +109,48 @@ public final class Conversations {
             contextLength);
     boolean standsIn = contextLength == ChatExamples.UNCUT;
     return new Encoded(
-        examples, counted(examples, standsIn ? null : contextLength), new AtomicBoolean(standsIn));
+        examples,
+        counted(examples, standsIn ? null : contextLength),
+        standsIn ? Optional.empty() : unwritable(examples, encoder),
+        new AtomicBoolean(standsIn));
+  }
+
+  private Optional<String> unwritable(ChatExamples examples, ChatEncoder encoder) {
+    int count = examples.all().size();
+    int sampled = Math.min(count, SAMPLED);
+    List<int[]> lost =
+        IntStream.range(0, sampled)
+            .map(i -> (int) ((long) i * count / sampled))
+            .filter(examples::isUsable)
+            .mapToObj(
+                index ->
+                    messages(texts.annotated(index)).stream()
+                        .filter(Message::learned)
+                        .flatMapToInt(answer -> encoder.lostCharacters(answer.content()))
+                        .toArray())
+            .filter(characters -> characters.length > 0)
+            .toList();
+    List<String> shown =
+        lost.stream()
+            .flatMapToInt(IntStream::of)
+            .distinct()
+            .sorted()
+            .mapToObj(each -> Json.of(Character.toString(each)))
+            .toList();
+    return lost.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            "the model can never write the answers of %d of %d checked conversations, because its tokenizer lacks %s: take another model, or write the answers without these"
+                .formatted(lost.size(), sampled, DataProblems.some(shown)));
+  }
+
+  /** Warns of answers that the job's tokenizer cannot write. */
+  public Optional<String> unwritable(JobSpec job) {
+    try {
+      return encoded(job).unwritable();
+    } catch (UserErrorException toldByThePlan) {
+      return Optional.empty();
+    }
   }
 
   /** Returns the examples of a job, and logs once what is cut off or left out. */

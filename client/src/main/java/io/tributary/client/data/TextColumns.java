@@ -10,6 +10,7 @@ import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.client.data.internal.files.JsonRows;
 import io.tributary.client.data.internal.files.RowReader;
 import io.tributary.client.data.internal.files.SourceKeys;
+import io.tributary.client.data.internal.files.UnreadColumns;
 import io.tributary.client.data.internal.texts.LabelColumns;
 import io.tributary.common.config.Kinds;
 import java.io.IOException;
@@ -38,9 +39,6 @@ public final class TextColumns {
   private static final int SAMPLED_ROWS = 1_000;
   private static final Pattern LABELS =
       Pattern.compile("(?i)labels?|class|category|sentiment|target");
-
-  private static final Pattern IDS =
-      Pattern.compile("(?i:idx|index|uuid|(.*[^a-z])?id)|.*[a-z](Id|ID)");
 
   private final Set<String> names = new LinkedHashSet<>();
   private boolean words; // in the column TEXT
@@ -176,7 +174,7 @@ public final class TextColumns {
     return words
         && !TEXT.equals(label)
         && others.size() <= 1
-        && others.stream().allMatch(IDS.asMatchPredicate());
+        && others.stream().allMatch(UnreadColumns.IDS.asMatchPredicate());
   }
 
   /** The first column with a usual name of labels, or null. */
@@ -189,7 +187,7 @@ public final class TextColumns {
 
   /** Whether they plainly are tagged words, texts with spans, or pairs. */
   boolean areAnnotated() {
-    return tasks.areEvident(names, IDS.asMatchPredicate());
+    return tasks.areEvident(names, UnreadColumns.IDS.asMatchPredicate());
   }
 
   /** The columns of the text, by their usual names. */

@@ -9,6 +9,7 @@ import io.tributary.client.data.internal.files.DataProblems;
 import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.client.data.internal.files.FileListing;
 import io.tributary.client.data.internal.files.SourceKeys;
+import io.tributary.client.data.internal.files.UnreadColumns;
 import io.tributary.client.data.internal.texts.LabelColumns;
 import io.tributary.client.data.internal.texts.SiteColumn;
 import io.tributary.client.data.internal.texts.TextRange;
@@ -26,6 +27,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * The texts of several sites on one disk, for a simulation or the draft of a job. Each file or
@@ -219,6 +221,8 @@ public final class TextCorpus {
 
       if (label != null) {
         requireLabels(part, texts, classes);
+      } else if (stated.text() == null && source.text() != null) {
+        warnOfUnread(part, source, siteColumn);
       }
       if (sites != null) {
         sites
@@ -240,6 +244,20 @@ public final class TextCorpus {
                     ? TextDatasets.concat(own)
                     : TextDatasets.withClasses(TextDatasets.concat(own), classes)));
     return joined;
+  }
+
+  private void warnOfUnread(Path part, DataSource source, String siteColumn) {
+    List<String> unread =
+        UnreadColumns.among(
+            TextColumns.of(DataFiles.at(part).get(0), source.format(), stated).names(),
+            Stream.concat(
+                source.text().stream(), Stream.of(siteColumn, stated.person(), stated.label())));
+    if (!unread.isEmpty()) {
+      warnings.add(
+          DataProblems.warning(
+              "the model learns to continue the column %s, and does not read %s. To learn answers, name --prompt-column and --completion-column. If this is right, state --text"
+                  .formatted(DataErrors.shown(source.text()), DataErrors.shown(unread))));
+    }
   }
 
   /** What a real site with this part would have as {@code data} in its file. */

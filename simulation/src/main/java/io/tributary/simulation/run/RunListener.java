@@ -15,6 +15,9 @@ public interface RunListener {
   /** Something in the data is doubtful; the run goes on. */
   default void warning(String text) {}
 
+  /** Says how the data is read. */
+  default void note(String text) {}
+
   /** Reads a table. Override it to show progress, or to share tables among runs. */
   default Table read(DataSource source) {
     return Table.read(source, DataLimits.standard());

@@ -14,7 +14,9 @@ import io.tributary.client.data.Table;
 import io.tributary.client.data.TextCorpus;
 import io.tributary.client.data.TextDataset;
 import io.tributary.client.data.cells.Vocabulary;
+import io.tributary.client.data.internal.conversations.ConversationFiles;
 import io.tributary.client.data.internal.files.DataProblems;
+import io.tributary.client.data.internal.files.UnreadColumns;
 import io.tributary.client.scoring.TestAdvice;
 import io.tributary.client.sources.ImageCorpus;
 import io.tributary.client.sources.JobCorpus;
@@ -153,9 +155,12 @@ final class ScenarioData {
     return images;
   }
 
+  private DataSource textSource() {
+    return scenario.reading.texts(requireNonNull(scenario.data), scenario.text, scenario.label);
+  }
+
   private TextCorpus textCorpus() {
-    return new TextCorpus(
-        scenario.reading.texts(requireNonNull(scenario.data), scenario.text, scenario.label));
+    return new TextCorpus(textSource());
   }
 
   private int textSiteCount() {
@@ -214,10 +219,17 @@ final class ScenarioData {
     if (sites == null) {
       requireNaturalSites();
     } else if (!whole && isRunningText(job)) {
+      for (Path file : scenario.data == null ? List.<Path>of() : DataFiles.at(scenario.data)) {
+        UnreadColumns.ofPlainText(file)
+            .ifPresent(why -> listener.warning(OneLine.of(file.toString()) + ": " + why));
+      }
       return null;
     }
     TextCorpus corpus = textCorpus();
     SortedMap<String, TextDataset> parts = JobCorpus.texts(job, corpus, scenario.siteColumn);
+    if (!labelled) {
+      ConversationFiles.roles(textSource()).ifPresent(listener::note);
+    }
     DataWarnings.tell(corpus.warnings(), listener::warning);
     if (job.readsAnnotations()) {
       parts.forEach((site, own) -> Misfits.of(job, own).requireNone(OneLine.of(site)));

@@ -14,11 +14,13 @@ import io.tributary.training.tokens.ByteVocabulary;
 import io.tributary.training.tokens.TextTokenizer;
 import io.tributary.training.tokens.TokenizerFile;
 import java.nio.file.Path;
+import java.text.Normalizer;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -148,8 +150,32 @@ public final class ChatEncoder implements AutoCloseable {
         source(messages.subList(0, lastAnswer(messages))).ids(), answer, all, contextLength);
   }
 
-  /** The same for people, with the targets in double brackets. */
-  public String shown(List<Message> messages, int contextLength) {
+  /**
+   * Returns the characters of a text that its tokens lose, so that the model can never write them.
+   */
+  public IntStream lostCharacters(String text) {
+    Set<Integer> kept =
+        Normalizer.normalize(tokenizer.decoded(text), Normalizer.Form.NFC)
+            .codePoints()
+            .boxed()
+            .collect(Collectors.toSet());
+    return Normalizer.normalize(text.strip(), Normalizer.Form.NFC)
+        .codePoints()
+        .distinct()
+        .filter(each -> !kept.contains(each));
+  }
+
+  private Message asDecoded(Message message) {
+    String decoded = tokenizer.decoded(message.content());
+    return lostCharacters(message.content()).findAny().isEmpty()
+        ? message
+        : new Message(message.role(), decoded.isBlank() ? "(nothing)" : decoded, message.learned());
+  }
+
+  /** A conversation for people, as its tokens decode, with the targets in double brackets. */
+  public String shown(List<Message> original, int contextLength) {
+    List<Message> decoded = original.stream().map(this::asDecoded).toList();
+    List<Message> messages = writes(decoded) ? decoded : original;
     return decoderStart.isEmpty()
         ? written(messages).shown(contextLength + 1)
         : source(messages.subList(0, lastAnswer(messages))).shown(contextLength)

@@ -20,6 +20,11 @@ interface MarkedTokenizer extends AutoCloseable {
 
   List<LocatedToken> encode(String marked);
 
+  /** Returns what the tokens of a message decode to. */
+  default String decoded(String text) {
+    return text;
+  }
+
   @Override
   default void close() {}
 

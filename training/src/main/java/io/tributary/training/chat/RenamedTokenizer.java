@@ -11,12 +11,14 @@ import io.tributary.training.tokens.LocatedToken;
 import io.tributary.training.tokens.TokenizerFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** A {@code tokenizer.json} whose special tokens have the mark in their names. */
@@ -83,6 +85,19 @@ final class RenamedTokenizer implements MarkedTokenizer {
                 new LocatedToken(
                     ids.getOrDefault(token.id(), token.id()), token.start(), token.end()))
         .toList();
+  }
+
+  @Override
+  public String decoded(String text) {
+    if (text.length() > HuggingFaceTextTokenizer.MAX_TEXT) {
+      return text;
+    }
+    // The only special token of an unmarked text is that for unknown characters.
+    int[] known =
+        IntStream.of(tokenizer.encode(text))
+            .filter(id -> !special.containsKey(ids.getOrDefault(id, id)))
+            .toArray();
+    return new String(tokenizer.decode(known), StandardCharsets.UTF_8);
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.tributary.client.data.internal.conversations;
 
 import io.tributary.client.data.ChatColumns;
 import io.tributary.client.data.cells.Vocabulary;
+import io.tributary.client.data.internal.files.DataErrors;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
@@ -17,7 +18,8 @@ final class ChatColumnNames {
 
   static final List<String> PROMPTS = List.of("instruction", "prompt", "question", "input");
 
-  static final List<String> COMPLETIONS = List.of("completion", "output", "response", "answer");
+  static final List<String> COMPLETIONS =
+      List.of("completion", "output", "response", "answer", "query", "sql");
 
   private static final List<String> CONTEXTS = List.of("input", "context");
 
@@ -56,5 +58,15 @@ final class ChatColumnNames {
             Stream.of(stated.messages(), stated.completion(), stated.system()))
         .filter(Objects::nonNull)
         .toList();
+  }
+
+  /** Says which columns are the prompt and the answer, and which are not read. */
+  static String roles(ChatColumns columns, List<String> unread) {
+    return (columns.messages() != null
+            ? "the conversation is in " + columns.messages()
+            : "the prompt is in %s, and the answer in %s"
+                .formatted(String.join(" and ", columns.prompt()), columns.completion()))
+        + (columns.system() == null ? "" : "; the system message is in " + columns.system())
+        + (unread.isEmpty() ? "" : "; not read: " + DataErrors.shown(unread));
   }
 }

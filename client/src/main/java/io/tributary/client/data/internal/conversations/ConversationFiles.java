@@ -17,12 +17,14 @@ import io.tributary.client.data.internal.files.RowReader;
 import io.tributary.client.data.internal.files.SourceKeys;
 import io.tributary.client.data.internal.files.UnpackedBytes;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -95,7 +97,7 @@ public final class ConversationFiles {
   }
 
   /** By its ending; a stated format holds for other endings. */
-  private static DataFormat format(Path file, DataSource source) {
+  static DataFormat format(Path file, DataSource source) {
     DataFormat found =
         FileFormats.isJson(file) ? DataFormat.JSON_LINES : SourceKeys.formatOf(source, file);
     return found == DataFormat.TEXT && source.format() != null ? source.format() : found;
@@ -200,11 +202,73 @@ public final class ConversationFiles {
     rows(file, source, source.chat(), rows, sink);
   }
 
+  /**
+   * Says which columns of the first row are its prompt and its answer, if these are conversations.
+   */
+  public static Optional<String> roles(DataSource stated) {
+    DataSource source = detect(stated).orElse(null);
+    List<Path> files = source == null ? List.of() : DataFiles.at(SourceKeys.location(source));
+    if (source == null || files.isEmpty()) {
+      return Optional.empty();
+    }
+    List<String> names = new ArrayList<>();
+    try {
+      read(
+          files.get(0),
+          source,
+          new RowReader(
+              source, DataLimits.standard(), new DataProblems(0), (in, line, problem) -> {}),
+          (in, line, row) -> {
+            names.addAll(row.keySet());
+            throw new Verdict(true);
+          });
+      return Optional.empty();
+    } catch (IOException firstRowOrUnreadable) {
+      return ChatColumnNames.among(source.chat(), names)
+          .map(
+              columns ->
+                  OneLine.of(
+                      "In %s, %s."
+                          .formatted(
+                              files.get(0).getFileName(),
+                              ChatColumnNames.roles(
+                                  columns,
+                                  ConversationRow.unread(
+                                      names,
+                                      columns,
+                                      Stream.ofNullable(source.person()).toList())))));
+    }
+  }
+
   private static void rows(
       Path file,
       DataSource source,
       ChatColumns stated,
       RowReader rows,
+      Rows.Sink<Map<String, JsonRows.Value>> sink)
+      throws IOException {
+    rows(
+        file,
+        source,
+        stated,
+        rows,
+        (in, line, names) -> {
+          for (String name :
+              ChatColumnNames.names(
+                  ChatColumnNames.among(stated, names)
+                      .orElseThrow(() -> new BadTextException(ConversationRow.hasNone(names))))) {
+            int unusedFound = Rows.column(names, name, "data.chat");
+          }
+        },
+        sink);
+  }
+
+  static void rows(
+      Path file,
+      DataSource source,
+      ChatColumns stated,
+      RowReader rows,
+      Rows.Sink<List<String>> header,
       Rows.Sink<Map<String, JsonRows.Value>> sink)
       throws IOException {
     if (format(file, source) == DataFormat.JSON_LINES) {
@@ -227,12 +291,7 @@ public final class ConversationFiles {
     rows.cells(
         file,
         names -> {
-          for (String name :
-              ChatColumnNames.names(
-                  ChatColumnNames.among(stated, names)
-                      .orElseThrow(() -> new BadTextException(ConversationRow.hasNone(names))))) {
-            int unusedFound = Rows.column(names, name, "data.chat");
-          }
+          header.row(file, 1, names);
           return (in, line, cells) -> {
             Map<String, JsonRows.Value> row = new LinkedHashMap<>();
             for (int i = 0; i < cells.length; i++) {

@@ -12,6 +12,7 @@ import io.tributary.client.data.internal.files.BadTextException;
 import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.client.data.internal.files.JsonRows;
 import io.tributary.client.data.internal.files.RowRemarks;
+import io.tributary.client.data.internal.files.UnreadColumns;
 import io.tributary.common.store.Json;
 import io.tributary.training.chat.Message;
 import io.tributary.training.chat.Message.Role;
@@ -25,6 +26,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Finds the messages of one row. In a {@link TextDataset} they are one text, as JSON, whatever
@@ -69,17 +71,47 @@ public final class ConversationRow {
     this.row = row;
   }
 
-  /** The text for the data set; empty if no message says anything. */
-  public static String text(Map<String, JsonRows.Value> row, ChatColumns stated, RowRemarks remarks)
+  /**
+   * The text for the data set; empty if no message says anything.
+   *
+   * @param beside the columns that are read for another purpose, such as the person's
+   */
+  public static String text(
+      Map<String, JsonRows.Value> row, ChatColumns stated, List<String> beside, RowRemarks remarks)
+      throws BadTextException {
+    ChatColumns columns =
+        ChatColumnNames.among(stated, row.keySet())
+            .orElseThrow(() -> new BadTextException("the row " + hasNone(row.keySet())));
+    List<Message> messages = messages(row, columns, remarks);
+    if (stated.prompt() == null
+        && columns.prompt() != null
+        && row.size() > ChatColumnNames.names(columns).size()) {
+      List<String> unread = unread(row.keySet(), columns, beside);
+      if (!unread.isEmpty()) {
+        remarks.add(
+            ChatColumnNames.roles(columns, unread)
+                + ". Name all that an answer depends on by data.chat (--prompt-column and --completion-column)");
+      }
+    }
+    return messages.stream().allMatch(message -> message.content().isBlank())
+        ? ""
+        : Json.MAPPER.valueToTree(messages).toString();
+  }
+
+  static List<Message> messages(
+      Map<String, JsonRows.Value> row, ChatColumns columns, RowRemarks remarks)
       throws BadTextException {
     ConversationRow read = new ConversationRow(row);
-    read.addAll(
-        ChatColumnNames.among(stated, row.keySet())
-            .orElseThrow(() -> new BadTextException("the row " + hasNone(row.keySet()))),
-        remarks);
-    return read.messages.stream().allMatch(message -> message.content().isBlank())
-        ? ""
-        : Json.MAPPER.valueToTree(read.messages).toString();
+    read.addAll(columns, remarks);
+    return read.messages;
+  }
+
+  /** Leaves out the columns that {@link #heed} remarks on. */
+  static List<String> unread(Collection<String> names, ChatColumns columns, List<String> beside) {
+    return UnreadColumns.among(
+        names,
+        Stream.of(ChatColumnNames.names(columns), beside, UNSUPPORTED, MEDIA, VERDICTS)
+            .flatMap(List::stream));
   }
 
   static String hasNone(Collection<String> names) {
@@ -163,11 +195,42 @@ public final class ConversationRow {
       }
     }
     JsonNode answer = cell(columns.completion());
-    if (answer.isArray()) {
+    boolean followsMessages = answer.isArray() && cell(columns.prompt().get(0)).isArray();
+    if (answer.isContainerNode()
+        && !followsMessages
+        && !isMessage(answer)
+        && answer.valueStream().noneMatch(ConversationRow::isMessage)) {
+      messages.add(Message.of(Role.ASSISTANT, asJson(answer)));
+    } else if (answer.isArray()) {
       addList(columns.completion(), true);
     } else {
       messages.add(Message.of(Role.ASSISTANT, content(answer, columns.completion())));
     }
+  }
+
+  private static boolean isMessage(JsonNode node) {
+    return (node.has("role") && node.has("content"))
+        || Stream.of("role", "from")
+            .anyMatch(
+                key ->
+                    ROLES.containsKey(node.path(key).asText().strip().toLowerCase(Locale.ROOT))
+                        && (node.size() == 1
+                            || node.has("value")
+                            || node.has("content")
+                            || node.has("tool_calls")));
+  }
+
+  /** With the spaces of Python's json.dumps, which is the JSON that pretrained models know best. */
+  private static String asJson(JsonNode value) {
+    if (value.isObject()) {
+      return value
+          .propertyStream()
+          .map(field -> TextNode.valueOf(field.getKey()) + ": " + asJson(field.getValue()))
+          .collect(Collectors.joining(", ", "{", "}"));
+    }
+    return value.isArray()
+        ? value.valueStream().map(ConversationRow::asJson).toList().toString()
+        : value.toString();
   }
 
   private JsonNode cell(String name) throws BadTextException {
@@ -241,12 +304,20 @@ public final class ConversationRow {
     nameUnread(
         message,
         key -> VERDICTS.contains(key) || List.of(roleKey, contentKey, "weight").contains(key));
-    for (JsonNode part : message.path(contentKey)) {
+    JsonNode content = message.path(contentKey);
+    // Some formats wrap a message's text in an object.
+    if (role == Role.ASSISTANT
+        && content.isObject()
+        && !content.has("text")
+        && !content.has("parts")) {
+      content = TextNode.valueOf(asJson(content));
+    }
+    for (JsonNode part : content) {
       nameUnread(part, List.of("type", "text")::contains);
     }
     return new Message(
         role,
-        content(message.path(contentKey), "the content of " + where),
+        content(content, "the content of " + where),
         learned
             && weight == 1
             && VERDICTS.stream().map(message::path).noneMatch(ConversationRow::isFalse));

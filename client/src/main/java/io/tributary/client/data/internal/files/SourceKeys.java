@@ -19,6 +19,9 @@ public final class SourceKeys {
 
   /** The format of one of its files by its ending, or by its tabs if it is the only one. */
   public static DataFormat formatOf(DataSource source, Path file) {
+    if (source.text() != null && source.format() == null && FileFormats.isJson(file)) {
+      return DataFormat.JSON_LINES;
+    }
     DataFormat found = FileFormats.ofFile(file);
     return found == DataFormat.TEXT && file.equals(location(source)) && isTabbedText(source)
         ? DataFormat.CSV

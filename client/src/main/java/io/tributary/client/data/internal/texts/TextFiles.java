@@ -19,6 +19,7 @@ import io.tributary.client.data.internal.files.RowReader;
 import io.tributary.client.data.internal.files.RowRemarks;
 import io.tributary.client.data.internal.files.SourceKeys;
 import io.tributary.client.data.internal.files.UnpackedBytes;
+import io.tributary.client.data.internal.files.UnreadColumns;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.Reader;
@@ -28,6 +29,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
 
 /** Finds the texts and labels of a file: the whole file, or some columns of each of its rows. */
 public final class TextFiles {
@@ -59,6 +62,10 @@ public final class TextFiles {
 
   private void readRows(Path file) throws IOException {
     if (source.chat() != null) {
+      List<String> beside =
+          Stream.of(source.person(), sites == null ? null : sites.name())
+              .filter(Objects::nonNull)
+              .toList();
       ConversationFiles.read(
           file,
           source,
@@ -68,7 +75,7 @@ public final class TextFiles {
                   in,
                   line,
                   new AnnotatedText(
-                      ConversationRow.text(row, source.chat(), remarks), null, Markup.NONE),
+                      ConversationRow.text(row, source.chat(), beside, remarks), null, Markup.NONE),
                   person(row),
                   site(row)));
       return;
@@ -116,6 +123,9 @@ public final class TextFiles {
   }
 
   private void whole(Path file, String label) throws IOException {
+    if (label == null) {
+      UnreadColumns.ofPlainText(file).ifPresent(why -> into.problems().warn(file, why));
+    }
     into.countRow();
     long size = Files.size(file);
     if (size == 0) {

@@ -8,6 +8,7 @@ import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.RecordExamples;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Conversations, of which a model learns the answers. */
 final class ConversationData extends TextData {
@@ -61,6 +62,11 @@ final class ConversationData extends TextData {
 
   @Override
   public List<DataProblem> findings() {
-    return List.of();
+    return withWarnings(List.of(), vocabularyWarning().stream().toList());
+  }
+
+  @Override
+  public Optional<String> vocabularyWarning() {
+    return conversations.unwritable(job);
   }
 }

@@ -174,9 +174,8 @@ abstract class TextData extends SequenceData {
 
   @Override
   public Optional<String> vocabularyWarning() {
-    if (model.base() == null
-        || data.conversations().isPresent()
-        || BaseFiles.find(model.base()).isEmpty()) {
+    if (model.base() == null || BaseFiles.find(model.base()).isEmpty()) {
+
       return Optional.empty();
     }
     return BaseTokenizers.with(

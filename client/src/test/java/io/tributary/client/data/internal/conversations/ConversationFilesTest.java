@@ -59,6 +59,10 @@ a.json | ~[~ {~  'instruction': 'Add',~  'input': '1 2',~  'output': '3'~ }~]~ |
 a.json | \uFEFF[{'question': 'Why so?', 'answer': 'A'}] | User: Why so?~~Assistant:[[ A<end>]]
 a.csv | Prompt;Completion;System~'Q~R';None;S~ | S~~User: Q~R~~Assistant:[[ None<end>]]
 a.csv | id,question,answer~1,Why so?,A~ | User: Why so?~~Assistant:[[ A<end>]]
+a.json | [{'question': 'How many?', 'query': 'SELECT 1'}] | User: How many?~~Assistant:[[ SELECT 1<end>]]
+a.jsonl | {'prompt': 'Q', 'completion': {'b':[1,null],'a':'ä'}} | User: Q~~Assistant:[[ {"b": [1, null], "a": "ä"}<end>]]
+a.jsonl | {'prompt': 'Q', 'completion': [{'name': 'N', 'role': 'user'}]} | User: Q~~Assistant:[[ [{"name": "N", "role": "user"}]<end>]]
+a.jsonl | {'messages': [{'role': 'user', 'content': 'Q'}, {'role': 'assistant', 'content': {'a':1}}]} | User: Q~~Assistant:[[ {"a": 1}<end>]]
 """)
   void theUsualShapesNeedNoKey(String name, String content, String expected) throws IOException {
     assertThat(shown(file(name, content)))
