@@ -3,6 +3,7 @@ package io.tributary.cli.options;
 import io.tributary.cli.Usage;
 import io.tributary.client.data.ChatColumns;
 import io.tributary.client.data.TextEncoding;
+import io.tributary.client.data.internal.conversations.PromptRows;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -79,6 +80,13 @@ public final class LayoutOptions {
       paramLabel = "COLUMN",
       description = "A table of images: the column with their file names. Default: detected.")
   private String image;
+
+  /** Lets {@code --prompt-column} stand alone. */
+  void needNoAnswers() {
+    if (promptColumns != null && completionColumn == null) {
+      completionColumn = PromptRows.NO_ANSWER;
+    }
+  }
 
   /** What the command line states, by the keys under {@code data} in a site's file. */
   public Map<String, Object> stated() {

@@ -59,6 +59,12 @@ public final class TableOptions {
     return stated().texts(path, text, label);
   }
 
+  /** The same for rows that need no answers. */
+  public DataSource prompts(Path path, @Nullable List<String> text) {
+    layout.needNoAnswers();
+    return texts(path, text, null);
+  }
+
   public Table read(Path path) {
     return read(path, config);
   }

@@ -70,6 +70,8 @@ final class AnswerCsv {
       several.probabilities().values().forEach(each -> cells.add(number(each)));
     } else if (prediction instanceof Prediction.Regression regression) {
       cells.add(number(regression.value()));
+    } else if (prediction instanceof Prediction.Generation written) {
+      cells.add(printable(written.text()));
     } else {
       unanswered++;
       cells.addAll(Collections.nCopies(1 + style.classes.size(), ""));

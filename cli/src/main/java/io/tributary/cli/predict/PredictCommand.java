@@ -20,10 +20,12 @@ import io.tributary.client.data.TableStream;
 import io.tributary.client.data.TaskColumns;
 import io.tributary.client.data.TextColumns;
 import io.tributary.client.data.TextRows;
+import io.tributary.client.data.internal.conversations.PromptRows;
 import io.tributary.client.predict.Prediction;
 import io.tributary.client.predict.TextPair;
 import io.tributary.client.predict.internal.kinds.AskedModel;
 import io.tributary.client.predict.internal.kinds.EntityPredictor;
+import io.tributary.client.predict.internal.kinds.GenerationPredictor;
 import io.tributary.client.predict.internal.kinds.ImagePredictor;
 import io.tributary.client.predict.internal.kinds.NetworkRowPredictor;
 import io.tributary.client.predict.internal.kinds.OutputDecoder;
@@ -41,13 +43,17 @@ import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.VisionRules;
+import io.tributary.common.usage.Require;
+import io.tributary.training.decode.GenerationSettings;
 import io.tributary.training.engine.ComputeThreads;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -60,18 +66,19 @@ import picocli.CommandLine.Option;
 @Command(
     name = "predict",
     description = {
-      "Predict for new rows, images or texts.",
-      "This needs only the model directory. The output is CSV: each input row, then prediction, probabilities and a note. Named entities are written as JSON Lines."
+      "Predict for new rows, images or texts, or answer a file of prompts.",
+      "This needs only the model directory. The output is CSV: each input row, then prediction, probabilities and a note. Named entities are written as JSON Lines, and so are a language model's answers if --out ends in .jsonl."
     },
     footer = {
       "",
-      "Exit 1: no row has an answer, or a table has cells that the model cannot read.",
-      "A model with knots or unseen values passes over such cells, with a warning.",
+      "Exit 1: no row has an answer, a prompt has none, or a table has cells that the",
+      "model cannot read. A model with knots or unseen values only warns of these.",
       "",
       "Examples:",
       "  tributary predict --model DIR --data new.csv --out answers.csv",
       "  tributary predict --model DIR --config site.yaml --data new.csv --explain",
       "  tributary predict --model DIR --data mails.csv --text body --threshold 0.9",
+      "  tributary predict --model DIR --data prompts.jsonl --out answers.jsonl",
       "  tributary predict --model dslim/bert-base-NER --data notes.txt"
     })
 final class PredictCommand extends Verb {
@@ -117,6 +124,15 @@ final class PredictCommand extends Verb {
           "Texts: the columns to read; two for a pair. Default: those of --config, or the column `text`.")
   private List<String> text;
 
+  @Option(
+      names = "--max-tokens",
+      paramLabel = "N",
+      description =
+          "Language models: the longest answer. They take the likeliest token at each step. Default: "
+              + GenerationPredictor.MAX_TOKENS
+              + ".")
+  private Integer maxTokens;
+
   @Mixin private TableOptions tables;
 
   private final Counted shown = new Counted();
@@ -133,17 +149,23 @@ final class PredictCommand extends Verb {
     ModelDescription description = asked.description();
     TableConfig table = description.table();
     ofAnalysis = asked.fitted().isPresent();
+    boolean writes =
+        description.config() instanceof TextModelConfig
+            && Set.of(Objective.LANGUAGE_MODEL, Objective.INFILLING)
+                .contains(Objective.of(description.config()));
+    Usage.require(
+        writes || maxTokens == null, "--max-tokens is for a model that writes text: leave it out");
     Usage.require(
         !ofAnalysis || !explain,
         "--explain is for neural networks: `tributary model show` prints the coefficients or feature importance of an analysis");
     Usage.require(
-        ofAnalysis
+        writes
+            || ofAnalysis
             || table != null
             || (description.config() instanceof TextModelConfig texts
                 && !texts.head().languageModel()),
         model
-            + " holds no model of tables and no classifier of texts: `tributary generate` continues"
-            + " a text, and an external network needs its own program");
+            + " holds no model of tables, and none that labels or writes texts: fine-tune it for a task first. An external network needs its own program");
     boolean ofImages = VisionRules.of(description.config()).isPresent();
     Usage.require(
         !ofImages || (!explain && text == null),
@@ -177,13 +199,15 @@ final class PredictCommand extends Verb {
       answerEntities(asked);
       return 0;
     }
-    if (out != null && out.toString().matches("(?i).*\\.(xlsx?|parquet|gz)")) {
+    if (out != null && out.toString().matches("(?i).*\\.(xlsx?|parquet|gz|json)")) {
       err()
           .println(
               "warning: the answers are CSV, whatever the name of --out says: let it end in .csv");
     }
     OutputDecoder outputs = new OutputDecoder(asked, threshold);
-    if (ofImages) {
+    if (writes) {
+      answerPrompts(asked);
+    } else if (ofImages) {
       answerImages(asked, outputs);
     } else if (table != null && table.image() != null) {
       Usage.require(!explain, "--explain is for tables, but the model reads images: leave it out");
@@ -213,7 +237,9 @@ final class PredictCommand extends Verb {
               "warning: %s of %s rows have no answer; the column note says why%n",
               unanswered, rows);
     }
-    return unanswered == rows ? UserErrorException.Kind.FAILED.exitCode() : 0;
+    return unanswered == rows || (writes && unanswered > 0)
+        ? UserErrorException.Kind.FAILED.exitCode()
+        : 0;
   }
 
   /** Only the networks that ND4J computes need it loaded. */
@@ -225,6 +251,15 @@ final class PredictCommand extends Verb {
     } else {
       ComputeThreads.useInJava(ThreadsVariable.orAllCores());
     }
+  }
+
+  private void answerPrompts(AskedModel asked) throws IOException {
+    int longest = Objects.requireNonNullElse(maxTokens, GenerationPredictor.MAX_TOKENS);
+    Require.range("--max-tokens", longest, 1, GenerationSettings.MAX_LENGTH);
+    LiveLine.show("reading " + data.getFileName());
+    PromptRows prompts = new PromptRows(tables.prompts(data, text), this::warn);
+    rows = prompts.count();
+    unanswered = new PromptAnswers(prompts).write(asked, longest, out, out(), err());
   }
 
   private void answerImages(AskedModel asked, OutputDecoder outputs) throws IOException {

@@ -1,7 +1,5 @@
 package io.tributary.client.data;
 
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.databind.util.RawValue;
 import io.tributary.client.data.internal.files.BadTextException;
 import io.tributary.client.data.internal.files.BoundedLines;
 import io.tributary.client.data.internal.files.ConllColumns;
@@ -144,15 +142,7 @@ public final class TextRows {
 
   private void object(Path file, long line, Map<String, JsonRows.Value> object) throws IOException {
     Map<String, Object> fields = new LinkedHashMap<>();
-    object.forEach(
-        (key, value) ->
-            fields.put(
-                key,
-                value.tree() != null
-                    ? value.tree()
-                    : value.kind() == JsonToken.VALUE_STRING
-                        ? value.text()
-                        : new RawValue(value.text())));
+    object.forEach((key, value) -> fields.put(key, value.json()));
     emit(file, line, fields, JsonTexts.of(source, object, remarks));
   }
 

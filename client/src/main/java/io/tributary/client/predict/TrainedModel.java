@@ -17,6 +17,7 @@ import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.VisionRules;
 import io.tributary.common.usage.Require;
+import io.tributary.training.decode.GenerationSettings;
 import io.tributary.training.hub.Hub;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -102,6 +103,18 @@ public final class TrainedModel {
               ? new EntityPredictor(model)
               : TextPredictor.ofTexts(model, outputs);
         });
+  }
+
+  /** The same for a language model, whose answers may have so many tokens. */
+  public <P extends Prediction> Predictor<String, P> textPredictor(Class<P> result, int maxTokens) {
+    Require.that(
+        outputs.type() == Prediction.Generation.class,
+        "the model " + model.path() + " writes no text: leave out maxTokens");
+    Require.range("maxTokens", maxTokens, 1, GenerationSettings.MAX_LENGTH);
+    return predictor(
+        Input.TEXT,
+        result,
+        () -> new GenerationPredictor(model, GenerationPredictor.chats(model), maxTokens));
   }
 
   /** Makes a predictor for pairs of texts. */

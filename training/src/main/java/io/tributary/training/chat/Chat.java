@@ -70,6 +70,11 @@ public final class Chat implements TokenText {
     List<Message> messages = new ArrayList<>(system.stream().toList());
     messages.addAll(history);
     messages.add(Message.of(Role.USER, question));
+    return prompt(messages);
+  }
+
+  /** Returns the prompt of a whole conversation, without the turns of this talk. */
+  public int[] prompt(List<Message> messages) {
     return encoder.prompt(messages, thinks);
   }
 

@@ -11,6 +11,7 @@ import com.fasterxml.jackson.core.json.JsonReadFeature;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectReader;
+import com.fasterxml.jackson.databind.util.RawValue;
 import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.Rows;
 import io.tributary.client.data.cells.Vocabulary;
@@ -36,6 +37,11 @@ public final class JsonRows {
 
   /** What a key of a JSON object holds; a list or an object has a tree in place of a text. */
   public record Value(JsonToken kind, String text, JsonNode tree) {
+    /** As Jackson writes it back. */
+    public Object json() {
+      return tree != null ? tree : kind == JsonToken.VALUE_STRING ? text : new RawValue(text);
+    }
+
     /** As a cell of a table. */
     public String cell() {
       return kind == JsonToken.VALUE_NULL

@@ -5,47 +5,53 @@ import io.tributary.client.predict.Predictor;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.Objective;
 import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.model.Stack;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.training.chat.Chat;
 import io.tributary.training.chat.ChatEncoder;
+import io.tributary.training.chat.Message;
 import io.tributary.training.decode.ByteText;
-import io.tributary.training.decode.DecodingEngines;
 import io.tributary.training.decode.GeneratedText;
-import io.tributary.training.decode.GenerationSettings;
-import io.tributary.training.decode.StopSequences;
 import io.tributary.training.decode.TextGenerator;
-import io.tributary.training.decode.TokenChoice;
 import io.tributary.training.decode.TokenText;
 import io.tributary.training.decode.TokenizerText;
-import io.tributary.training.engine.KeptEngine;
 import io.tributary.training.pretrained.BaseTokenizers;
 import io.tributary.training.tokens.ByteTokenizer;
 import io.tributary.training.tokens.TextTokenizer;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * Continues prompts, or answers messages. It takes the likeliest tokens, so an answer can be
  * repeated.
  */
 public final class GenerationPredictor implements Predictor<String, Prediction> {
-  private static final int MAX_TOKENS = 200;
-  private static final GenerationSettings SETTINGS =
-      new GenerationSettings(
-          new TokenChoice.SamplingSettings(0, 1, 1, 1, 0),
-          MAX_TOKENS,
-          GenerationSettings.MAX_LENGTH,
-          new StopSequences(List.of()));
+  public static final int MAX_TOKENS = 200;
+  private static final String CUT_OFF = "Cut off after ";
 
-  private final KeptEngine engine = new KeptEngine(DecodingEngines.cached());
+  /** A prompt's tokens and a note on them, or no tokens and the reason. */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  private record Prompt(int[] tokens, String note) {}
+
   private final TextTokenizer tokenizer;
   private final Optional<ChatEncoder> encoder;
   private final Optional<Chat> chat;
-  private final TextGenerator generator;
+  private final Function<String, int[]> plain;
+  private final GreedyBatches batches;
+  private final int positions;
+  private final int maxTokens;
 
   public GenerationPredictor(AskedModel model, boolean chats) {
+    this(model, chats, MAX_TOKENS);
+  }
+
+  public GenerationPredictor(AskedModel model, boolean chats, int maxTokens) {
+    this.maxTokens = maxTokens;
     TextModelConfig config = model.description().textConfig();
     Path file = model.path().resolve(ModelDirectory.TOKENIZER_FILE);
     this.tokenizer = BaseTokenizers.open(model.description(), file);
@@ -55,9 +61,10 @@ public final class GenerationPredictor implements Predictor<String, Prediction> 
             : new TokenizerText(tokenizer, config.vocabularySize());
     this.encoder = chats ? Optional.of(ChatEncoder.toTalk(config, file)) : Optional.empty();
     this.chat = encoder.map(format -> new Chat(format, words, Optional.empty(), false));
-    this.generator =
-        new TextGenerator(
-            config, model.weights().get(), chat.isPresent() ? chat.get() : words, engine);
+    this.plain = config.stack() == Stack.ENCODER_DECODER ? words::source : words::prompt;
+    this.batches =
+        new GreedyBatches(config, model.weights().get(), chat.isPresent() ? chat.get() : words);
+    this.positions = batches.positions();
   }
 
   public static boolean chats(AskedModel model) {
@@ -73,35 +80,94 @@ public final class GenerationPredictor implements Predictor<String, Prediction> 
 
   @Override
   public List<Prediction> predictAll(List<? extends String> prompts) {
-    return prompts.stream().map(prompt -> generate(prompt, piece -> {})).toList();
+    return answer(prompts, this::ofText, TextGenerator.Listener.none());
+  }
+
+  /**
+   * Answers the last message of each conversation. A predictor that does not chat continues its
+   * text.
+   */
+  public List<Prediction> answerAll(List<List<Message>> conversations) {
+    return answer(conversations, this::ofMessages, TextGenerator.Listener.none());
   }
 
   /** Answers one prompt, and gives each piece as it is written. */
   public Prediction generate(String prompt, Consumer<String> pieces) {
-    try {
-      boolean forgot =
-          chat.isPresent() && chat.get().makeRoom(prompt, MAX_TOKENS, generator.positions());
-      boolean cut = chat.isEmpty() && tokenizer.encode(prompt).length > generator.positions();
-      GeneratedText text =
-          generator
-              .generate(List.of(prompt), SETTINGS, (index, piece) -> pieces.accept(piece))
-              .texts()
-              .get(0);
-      return new Prediction.Generation(
-          text.text(),
-          (forgot ? "The oldest turns no longer fit into the context. " : "")
-              + (cut ? "Only a part of the prompt fits into the context. " : "")
-              + (text.ending() == GeneratedText.Ending.LENGTH
-                  ? "Cut off after " + text.tokens().size() + " tokens."
-                  : ""));
-    } catch (IllegalArgumentException e) {
-      return new Prediction.Unanswered(OneLine.of(e));
+    return answer(List.of(prompt), this::ofText, (index, piece) -> pieces.accept(piece)).get(0);
+  }
+
+  public static boolean isCutOff(Prediction answer) {
+    return answer instanceof Prediction.Generation && answer.note().contains(CUT_OFF);
+  }
+
+  private Prompt ofText(String text) {
+    if (chat.isEmpty()) {
+      return new Prompt(
+          plain.apply(text),
+          tokenizer.encode(text).length > positions
+              ? "Only a part of the prompt fits into the context. "
+              : "");
     }
+    boolean forgot = chat.get().makeRoom(text, maxTokens, positions);
+    return new Prompt(
+        chat.get().prompt(text), forgot ? "The oldest turns no longer fit into the context. " : "");
+  }
+
+  private Prompt ofMessages(List<Message> messages) {
+    Message last = messages.isEmpty() ? null : messages.get(messages.size() - 1);
+    if (last == null || last.role() != Message.Role.USER || last.content().isBlank()) {
+      throw new IllegalArgumentException("the prompt is empty");
+    }
+    if (chat.isEmpty()) {
+      return ofText(last.content());
+    }
+    int[] tokens = chat.get().prompt(messages);
+    if (tokens.length > positions) {
+      throw new IllegalArgumentException(
+          "the prompt has %d tokens in its chat format but the model reads %d: shorten it"
+              .formatted(tokens.length, positions));
+    }
+    return new Prompt(tokens, "");
+  }
+
+  private <I> List<Prediction> answer(
+      List<? extends I> inputs, Function<I, Prompt> encode, TextGenerator.Listener listener) {
+    List<Prompt> prompts = new ArrayList<>();
+    for (I input : inputs) {
+      try {
+        prompts.add(encode.apply(input));
+      } catch (IllegalArgumentException e) {
+        prompts.add(new Prompt(new int[0], OneLine.of(e)));
+      }
+    }
+    Iterator<GeneratedText> texts =
+        batches
+            .generate(
+                prompts.stream().map(Prompt::tokens).filter(tokens -> tokens.length > 0).toList(),
+                maxTokens,
+                listener)
+            .iterator();
+    return prompts.stream()
+        .map(
+            prompt ->
+                prompt.tokens().length == 0
+                    ? new Prediction.Unanswered(prompt.note())
+                    : generation(texts.next(), prompt.note()))
+        .toList();
+  }
+
+  private static Prediction generation(GeneratedText text, String note) {
+    return new Prediction.Generation(
+        text.text(),
+        note
+            + (text.ending() == GeneratedText.Ending.LENGTH
+                ? CUT_OFF + text.tokens().size() + " tokens."
+                : ""));
   }
 
   @Override
   public void close() {
-    engine.close();
+    batches.close();
     encoder.ifPresent(ChatEncoder::close);
     tokenizer.close();
   }
