@@ -54,7 +54,7 @@ import picocli.CommandLine.Option;
     name = "evaluate",
     description = {
       "Evaluate a model on your own data, beside a baseline.",
-      "It prints the task's usual scores with 95%% confidence intervals, a classifier's confusion matrix, calibration and thresholds, and a few answers of a chat model. All of the data is scored, so name data that the model was not trained on. See docs/how-to/evaluating.md."
+      "It prints the task's usual scores with 95%% confidence intervals, a classifier's confusion matrix, calibration and thresholds, and the scores of a chat model's generated answers. All of the data is scored, so name data that the model was not trained on. See docs/how-to/evaluating.md."
     },
     footer = {
       "",
@@ -113,10 +113,20 @@ final class EvaluateCommand extends Verb {
           "Also score each value of this column by itself, such as each sex or site. The model need not read the column.")
   private @Nullable String subgroupColumn;
 
+  @Option(
+      names = "--answers",
+      paramLabel = "N",
+      description =
+          "Conversations: generate and score so many answers, drawn at random; 0 for none. Default: all, up to about "
+              + GeneratedScores.TOKENS
+              + " tokens.")
+  private @Nullable Integer answers;
+
   @Mixin private TableOptions tables;
   @Mixin private Output output;
 
   private Optional<String> misfit = Optional.empty();
+  private Optional<GeneratedScores> generated = Optional.empty();
   private final Counted shown = new Counted();
   private final ScoringProgress progress = shown::at;
   private final List<String> warnings = new ArrayList<>();
@@ -124,6 +134,8 @@ final class EvaluateCommand extends Verb {
 
   @Override
   public Integer call() throws IOException {
+    Usage.require(
+        answers == null || answers >= 0, "--answers is " + answers + " but must be 0 or more");
     AskedModel asked = AskedModel.at(model);
     tables.defaultToDatasetOf(model);
     ModelConfig config = asked.description().config();
@@ -143,12 +155,17 @@ final class EvaluateCommand extends Verb {
     if (!samples.isEmpty()) {
       json.put("answers", samples);
     }
+    generated.ifPresent(scored -> json.put("generated", scored.json()));
+    if (answers != null && answers > 0 && generated.isEmpty()) {
+      warn("--answers has no effect, because the data has no conversations");
+    }
     json.put("warnings", warnings);
     int exitCode =
         output.print(
             json,
             out -> {
               out.print(scores.text());
+              generated.ifPresent(scored -> out.print("\n" + scored.text()));
               samples.forEach(sample -> out.print("\n" + sample.text()));
             });
     misfit.ifPresent(why -> err().println("tributary: " + why));
@@ -237,14 +254,20 @@ final class EvaluateCommand extends Verb {
     }
     TestScores scores = score(asked, origin, texts, subgroups);
     if (read.conversations().isPresent()) {
+      List<Question> questions = new ArrayList<>();
+      for (int record : ScoringSet.flat(texts.records())) {
+        Question.of(
+                read.conversations().orElseThrow().get(record),
+                grouped == null ? "" : grouped.subgroups().get(record))
+            .ifPresent(questions::add);
+      }
       samples.addAll(
           SampleAnswers.of(
-              asked,
-              origin.isItsOwnBase() ? null : origin.firstWeights(),
-              IntStream.of(ScoringSet.flat(texts.records()))
-                  .mapToObj(read.conversations().orElseThrow()::get)
-                  .toList(),
-              progress));
+              asked, origin.isItsOwnBase() ? null : origin.firstWeights(), questions, progress));
+      if (!questions.isEmpty() && (answers == null || answers > 0)) {
+        generated =
+            Optional.of(new GeneratedScores(asked, questions, answers, progress, this::warn));
+      }
     }
     return scores;
   }

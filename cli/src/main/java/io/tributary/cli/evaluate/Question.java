@@ -1,0 +1,25 @@
+package io.tributary.cli.evaluate;
+
+import io.tributary.common.store.Json;
+import io.tributary.training.chat.Message;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+
+/** A test conversation's last learned answer, and the messages before it. */
+record Question(List<Message> messages, String expected, String subgroup) {
+  /** Empty if no learned answer follows a user's message. */
+  static Optional<Question> of(String conversation, String subgroup) throws IOException {
+    List<Message> all = List.of(Json.MAPPER.readValue(conversation, Message[].class));
+    return IntStream.range(1, all.size())
+        .filter(at -> all.get(at).learned() && all.get(at - 1).role() == Message.Role.USER)
+        .boxed()
+        .reduce((earlier, later) -> later)
+        .map(at -> new Question(all.subList(0, at), all.get(at).content(), subgroup));
+  }
+
+  String text() {
+    return messages.get(messages.size() - 1).content();
+  }
+}
