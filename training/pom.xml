@@ -17,8 +17,9 @@
     <!-- Stated for each execution below: one of them must go without. -->
     <maven.compiler.release/>
     <!-- As the launcher does, so that the tests run the kernels of the Vector API.
-         XLM-R's weights alone exceed JavaCPP's default, which is the size of the heap. -->
-    <tests.jvm>-XX:+UseSerialGC -Dorg.bytedeco.javacpp.maxbytes=3g ${tests.jit.hottest} --add-exports=java.base/jdk.internal.module=ALL-UNNAMED</tests.jvm>
+         XLM-R's weights alone exceed JavaCPP's default, which is the size of the heap.
+         NativeAllocations needs the tracking, to leave out what the JVM itself allocates. -->
+    <tests.jvm>-XX:+UseSerialGC -XX:NativeMemoryTracking=summary -Dorg.bytedeco.javacpp.maxbytes=3g ${tests.jit.hottest} --add-exports=java.base/jdk.internal.module=ALL-UNNAMED</tests.jvm>
   </properties>
 
   <dependencies>

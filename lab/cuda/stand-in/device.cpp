@@ -1,7 +1,6 @@
 #include "device.h"
 
 #include <jni.h>
-#include <malloc.h>
 #include <sys/mman.h>
 
 #include <algorithm>
@@ -115,8 +114,6 @@ extern "C" {
 
 jlong Java_io_tributary_training_backend_nd4j_StandIn_read(JNIEnv* java, jclass, jstring name) {
   const auto lock = lockDevice();
-  const struct mallinfo2 heap = mallinfo2();
-  variable("HOST_BYTES") = static_cast<int64_t>(heap.uordblks + heap.hblkhd);
   return javaVariable(java, name);
 }
 

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.training.NativeAllocations;
 import io.tributary.training.backend.BackendCases;
 import io.tributary.training.engine.Precision;
 import io.tributary.training.finetune.FineTuningEngine;
@@ -76,13 +77,15 @@ class GpuMemoryRehearsal {
       gradient(engine, model, IntStream.range(0, 16).map(i -> i < 8 ? 150 : 106).toArray());
       steps(engine, model, 300);
 
+      long before = NativeAllocations.bytes();
       Map<StandIn, Long> growth = StandIn.count(() -> steps(engine, model, 1_000));
+      long onHost = NativeAllocations.bytes() - before;
 
       System.out.printf(
           "1,000 steps added %d KiB on the device and %d KiB on the host%n",
-          growth.get(StandIn.DEVICE_BYTES) >> 10, growth.get(StandIn.HOST_BYTES) >> 10);
+          growth.get(StandIn.DEVICE_BYTES) >> 10, onHost >> 10);
       assertThat(growth.get(StandIn.DEVICE_BYTES)).isLessThan(MIB);
-      assertThat(growth.get(StandIn.HOST_BYTES)).as("with the JVM's own").isLessThan(4 * MIB);
+      assertThat(onHost).isLessThan(4 * MIB);
     }
   }
 
@@ -98,13 +101,14 @@ class GpuMemoryRehearsal {
             }
           };
       life.run();
+      long before = NativeAllocations.bytes();
 
       Map<StandIn, Long> growth =
           StandIn.count(() -> Collections.nCopies(10, life).forEach(Runnable::run));
 
       assertThat(growth.get(StandIn.ALLOCATIONS)).isPositive();
       assertThat(growth.get(StandIn.DEVICE_BYTES)).isNotPositive();
-      assertThat(growth.get(StandIn.HOST_BYTES)).isLessThan(4 * MIB);
+      assertThat(NativeAllocations.bytes() - before).isLessThan(4 * MIB);
     }
   }
 
