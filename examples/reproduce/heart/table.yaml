@@ -2,7 +2,7 @@
 # The rates are those of its config_heart_disease.json, and stand beside its results in results/.
 paper: "FLamby (Ogier du Terrail et al., NeurIPS 2022): accuracy, mean over four hospitals."
 from: https://archive.ics.uci.edu/ml/machine-learning-databases/heart-disease/
-files:
+files:   # `demo hearts` checks these digests too
   processed.cleveland.data: a74b7efa387bc9d108d7d0115d831fe9b414b29ae7124f331b622b4efa0427c8
   processed.hungarian.data: d1ad108f785768cd3d7e82dc522e6f5a61eea93cccfb3a46ee8076f73fc3d796
   processed.switzerland.data: 834a405ccf5b66ab4056bb77794adc8df0b7125186454c0a1d002d33c6c3b314

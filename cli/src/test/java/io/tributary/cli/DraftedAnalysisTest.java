@@ -1,8 +1,8 @@
 package io.tributary.cli;
 
+import static io.tributary.cli.Patients.REAL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.job.JobSpec;
@@ -21,12 +21,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** What a study lead gets from {@code job new} and {@code simulate} alone. */
 @Timeout(300)
 class DraftedAnalysisTest extends ExampleFederation {
-  private static final Path SHARED = Path.of("../../shared");
-
   private void table(String header, int rows, IntFunction<String> row) throws IOException {
     Files.writeString(
         directory.resolve("t.csv"),
@@ -35,13 +34,8 @@ class DraftedAnalysisTest extends ExampleFederation {
             .collect(Collectors.joining("\n", header + "\n", "\n")));
   }
 
-  private static Path shared(String file) {
-    assumeTrue(Files.exists(SHARED.resolve(file)), "../shared is missing");
-    return SHARED.resolve(file);
-  }
-
-  private JsonNode lung(String options, String simulation) throws IOException {
-    Path data = shared("data/lung/lung.csv");
+  private JsonNode lung(Patients patients, String options, String simulation) throws IOException {
+    Path data = patients.lung(directory.resolve("lung.csv"));
     assertThat(
             run(
                 0,
@@ -60,35 +54,54 @@ class DraftedAnalysisTest extends ExampleFederation {
     return outcome.at("/analysis/findings");
   }
 
-  /** The figures are R's, but for the log-rank statistic: that is the textbook's on 5-day steps. */
   @Test
   @Tag("slow")
   void lungAtItsEighteenSitesHasCurves() throws IOException {
-    JsonNode found = lung("kaplan-meier --group sex", " --masks");
+    assertCurves(Patients.ofLung().contains(REAL) ? REAL : Patients.INVENTED);
+  }
+
+  /** Masking at 18 sites is too costly to run twice for every change. */
+  @Test
+  @Tag("slow")
+  @Tag("repeats")
+  void soHaveTheInventedPatients() throws IOException {
+    assertCurves(Patients.INVENTED);
+  }
+
+  /**
+   * The real patients' figures are R's, but for the log-rank statistic: that is the textbook's on
+   * 5-day steps. The invented ones' come from the textbook's formulas in NumPy, here and below.
+   */
+  private void assertCurves(Patients patients) throws IOException {
+    JsonNode found = lung(patients, "kaplan-meier --group sex", " --masks");
     assertThat(found.get("curves"))
         .allMatch(curve -> curve.get("points").size() >= 3)
         .allMatch(curve -> curve.get("points").findValuesAsText("time").contains("365.0"));
-    assertThat(found.findValuesAsText("median")).containsExactly("270.0", "430.0");
-    assertThat(found.at("/logRank/statistic").asDouble()).isCloseTo(10.31728167, within(1e-6));
+    assertThat(found.findValuesAsText("median"))
+        .isEqualTo(patients == REAL ? List.of("270.0", "430.0") : List.of("210.0", "340.0"));
+    assertThat(found.at("/logRank/statistic").asDouble())
+        .isCloseTo(patients == REAL ? 10.31728167 : 10.54901730, within(1e-6));
   }
 
-  @Test
+  @ParameterizedTest
+  @MethodSource(Patients.OF_LUNG)
   @Tag("slow")
-  void lungAtItsEighteenSitesHasACoxModel() throws IOException {
-    JsonNode found = lung("cox", "");
-    assertThat(found.at("/terms/1/estimate").asDouble()).isCloseTo(-0.66125341, within(1e-6));
-    assertThat(found.at("/proportionalHazards/7/statistic").asDouble())
-        .isCloseTo(12.60636741, within(1e-6));
+  void lungAtItsEighteenSitesHasACoxModel(Patients patients) throws IOException {
+    JsonNode found = lung(patients, "cox", "");
+    assertThat(found.at("/terms/1/estimate").asDouble())
+        .isCloseTo(patients == REAL ? -0.66125341 : -0.54273239, within(1e-6));
+    int global = patients == REAL ? 7 : 2;
+    assertThat(found.at("/proportionalHazards/" + global + "/statistic").asDouble())
+        .isCloseTo(patients == REAL ? 12.60636741 : 5.99344905, within(1e-6));
   }
 
-  @Test
+  @ParameterizedTest
+  @MethodSource(Patients.OF_HEARTS)
   @Tag("slow")
-  void theFourHeartHospitalsHaveAWholeTableOne() throws IOException {
-    Files.createDirectory(directory.resolve("heart"));
+  void theFourHeartHospitalsHaveAWholeTableOne(Patients patients) throws IOException {
+    Path heart = patients.hearts(directory.resolve("heart"));
     for (String site : List.of("cleveland", "hungarian", "switzerland", "va")) {
-      Files.copy(
-          shared("data/heart/processed." + site + ".data"),
-          directory.resolve("heart/" + site + ".csv"));
+      Files.move(heart.resolve("processed." + site + ".data"), heart.resolve(site + ".csv"));
     }
     assertThat(run(2, "job new --from ~heart/va.csv --analysis table-one"))
         .contains("only numbers in its first row");
@@ -96,7 +109,9 @@ class DraftedAnalysisTest extends ExampleFederation {
     run(0, "job new --from ~heart --analysis table-one --group disease --out ~j.yaml" + site);
     assertThat(run(0, "simulate --job ~j.yaml --data ~heart" + site))
         .containsIgnoringWhitespaces(
-            "n 920 411 509", "sex=male, n (%) 726 (78.9)", "disease=ill SMD")
+            patients == REAL ? "n 920 411 509" : "n 950 450 500",
+            "sex=male, n (%) " + (patients == REAL ? "726 (78.9)" : "760 (80.0)"),
+            "disease=ill SMD")
         .doesNotContain("withheld");
   }
 

@@ -10,11 +10,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** The four hospitals as a user starts them. */
 @Tag("slow")
@@ -22,37 +22,40 @@ import org.junit.jupiter.api.io.TempDir;
 class HeartsDemoIT {
   @TempDir Path directory;
 
-  static Path hearts() {
-    Path files = Path.of(System.getProperty("tributary.hearts", "../../shared/data/heart"));
-    Assumptions.assumeTrue(
-        Files.isDirectory(files),
-        "UCI's heart disease files are not here: name their directory by -Dtributary.hearts");
-    return files;
-  }
-
-  @Test
-  @Tag("release")
-  void everyHospitalGetsTheModelAndNoneLoadsTheMathsLibrary() throws Exception {
-    Path out = directory.resolve("out");
+  private JsonNode demo(Patients patients, String option, String value) throws Exception {
+    Path launcher = Path.of(System.getProperty("tributary.dist"), "bin/tributary");
+    Path hearts = patients.hearts(directory.resolve("hearts"));
+    String javaOptions = " -Xlog:class+load:file=" + directory + "/%p.classes";
+    if (patients == Patients.INVENTED) { // The demo takes only the files that its examples pin.
+      Path other = directory.resolve("distribution");
+      patients.examples(hearts, other.resolve("examples"));
+      Files.createSymbolicLink(
+          Files.createDirectory(other.resolve("bin")).resolve("tributary"), launcher);
+      javaOptions += " -Dtributary.dist=" + other;
+    }
     ProcessBuilder demo =
         new ProcessBuilder(
-            System.getProperty("tributary.dist") + "/bin/tributary",
+            launcher.toString(),
             "demo",
             "hearts",
             "--data",
-            hearts().toString(),
-            "--home",
-            directory.resolve("home").toString(),
+            hearts.toString(),
+            option,
+            value,
             "--output",
             "json");
-    demo.environment()
-        .merge(
-            "TRIBUTARY_JAVA_OPTS",
-            " -Xlog:class+load:file=" + directory + "/%p.classes",
-            String::concat);
+    demo.environment().merge("TRIBUTARY_JAVA_OPTS", javaOptions, String::concat);
+    Path out = directory.resolve("out");
     int exitCode = demo.redirectErrorStream(true).redirectOutput(out.toFile()).start().waitFor();
     assertThat(exitCode).as(Files.readString(out)).isZero();
-    JsonNode result = new ObjectMapper().readTree(lastLine(out));
+    return new ObjectMapper().readTree(lastLine(out));
+  }
+
+  @ParameterizedTest
+  @MethodSource(Patients.OF_HEARTS)
+  @Tag("release")
+  void everyHospitalGetsTheModelAndNoneLoadsTheMathsLibrary(Patients patients) throws Exception {
+    JsonNode result = demo(patients, "--home", directory.resolve("home").toString());
     assertThat(result.path("killed").asInt()).isEqualTo(1);
     assertThat(result.at("/auc/4/federation").asDouble())
         .isGreaterThan(0.82)
@@ -80,27 +83,11 @@ class HeartsDemoIT {
     return Files.readString(file).lines().reduce("", (a, b) -> b);
   }
 
-  @Test
+  @ParameterizedTest
+  @MethodSource(Patients.OF_HEARTS)
   @Tag("release")
-  void privateRecordsCostTheHospitalsLittle() throws Exception {
-    Path out = directory.resolve("out");
-    assertThat(
-            new ProcessBuilder(
-                    System.getProperty("tributary.dist") + "/bin/tributary",
-                    "demo",
-                    "hearts",
-                    "--epsilon",
-                    "3",
-                    "--data",
-                    hearts().toString(),
-                    "--output",
-                    "json")
-                .redirectErrorStream(true)
-                .redirectOutput(out.toFile())
-                .start()
-                .waitFor())
-        .isZero();
-    JsonNode rows = new ObjectMapper().readTree(lastLine(out)).path("rows");
+  void privateRecordsCostTheHospitalsLittle(Patients patients) throws Exception {
+    JsonNode rows = demo(patients, "--epsilon", "3").path("rows");
     assertThat(rows.at("/2/epsilon").asDouble()).isEqualTo(3);
     assertThat(rows.at("/2/mean").asDouble())
         .isGreaterThan(0.85)

@@ -30,6 +30,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Sweeps and reproductions, held against single simulations. */
 @Timeout(600)
@@ -289,18 +291,26 @@ class SweepTest {
     }
   }
 
-  /** Of 103, 88, 15 and 44 held-out patients, 56, 55, 15 and 34 are of the more frequent kind. */
-  @Test
-  void theHospitalsMoreFrequentAnswersAreRightAsOftenAsByHand() throws IOException {
-    Path hearts = HeartsDemoIT.hearts();
-    Ran ran =
-        run(
-            "reproduce "
-                + RECIPES
-                + "/heart --out ~/h --only fedavg --seeds 1 --set rounds=1 --output json --data "
-                + hearts);
+  private Ran reproduceHeart(Patients patients, String more) throws IOException {
+    patients.examples(patients.hearts(directory.resolve("hearts")), directory.resolve("examples"));
+    return run(
+        "reproduce ~/examples/reproduce/heart --out ~/h --data ~/hearts --output json" + more);
+  }
+
+  /**
+   * Each fraction is a hospital's held-out patients of the more frequent kind, over all of them.
+   */
+  @ParameterizedTest
+  @MethodSource(Patients.OF_HEARTS)
+  void theHospitalsMoreFrequentAnswersAreRightAsOftenAsByHand(Patients patients)
+      throws IOException {
+    Ran ran = reproduceHeart(patients, " --only fedavg --seeds 1 --set rounds=1");
+    double sum =
+        patients == Patients.REAL
+            ? 56 / 103.0 + 55 / 88.0 + 15 / 15.0 + 34 / 44.0
+            : 68 / 102.0 + 51 / 85.0 + 34 / 51.0 + 68 / 85.0;
     assertThat(ran.json().at("/rows/0/site-majority/mean").asDouble())
-        .isCloseTo((56 / 103.0 + 55 / 88.0 + 1 + 34 / 44.0) / 4, within(1e-12));
+        .isCloseTo(sum / 4, within(1e-12));
   }
 
   @Test
@@ -323,11 +333,16 @@ class SweepTest {
     assertThat(swept.at("/settings/0/accuracy/mean").asDouble()).isBetween(0.9, 1.0);
   }
 
-  @Test
-  @Tag("measures")
-  void flambysRowIsMet() {
-    Path hearts = HeartsDemoIT.hearts();
-    Ran ran = run("reproduce " + RECIPES + "/heart --out ~/h --data " + hearts);
-    assertThat(ran.exitCode()).as(ran.out() + ran.err()).isZero();
+  @ParameterizedTest
+  @MethodSource(Patients.OF_HEARTS)
+  @Tag("release")
+  void flambysRowIsMetOnlyOnItsOwnPatients(Patients patients) throws IOException {
+    boolean real = patients == Patients.REAL;
+    Ran ran = reproduceHeart(patients, real ? "" : " --seeds 1");
+    assertThat(ran.exitCode()).as(ran.out() + ran.err()).isEqualTo(real ? 0 : 1);
+    assertThat(ran.json().get("rows"))
+        .hasSize(7)
+        .allSatisfy(row -> assertThat(row.at("/site-accuracy/mean").asDouble()).isGreaterThan(0.6));
+    assertThat(ran.json().get("missed").asInt() == 0).isEqualTo(real);
   }
 }

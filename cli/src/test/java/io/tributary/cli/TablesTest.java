@@ -17,7 +17,6 @@ import java.io.InputStreamReader;
 import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -28,6 +27,8 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.slf4j.LoggerFactory;
 
 /** The examples as they stand, from a file to a prediction at a site, over real TLS. */
@@ -397,17 +398,12 @@ class TablesTest extends ExampleFederation {
         .isLessThan(result.path("initialLoss").asDouble() / 2);
   }
 
-  @Test
+  @ParameterizedTest
+  @MethodSource(Patients.OF_HEARTS)
   @Tag("release")
-  void fourHospitalsTogetherAreAsGoodAsAllRowsInOnePlace() throws Exception {
-    Path hearts = HeartsDemoIT.hearts();
+  void fourHospitalsTogetherAreAsGoodAsAllRowsInOnePlace(Patients patients) throws Exception {
     copy("hearts");
-    Files.createDirectory(directory.resolve("data"));
-    try (DirectoryStream<Path> files = Files.newDirectoryStream(hearts, "*.data")) {
-      for (Path file : files) {
-        Files.copy(file, directory.resolve("data").resolve(file.getFileName()));
-      }
-    }
+    patients.hearts(directory.resolve("data"));
     double federation = 0;
     double pooled = 0;
     for (int seed = 1; seed <= 20; seed++) {

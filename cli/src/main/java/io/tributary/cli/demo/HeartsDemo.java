@@ -8,6 +8,7 @@ import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableReading;
+import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
@@ -51,26 +52,14 @@ public final class HeartsDemo extends Demo<HeartsDemo.Result> {
   private static final String ARCHIVE =
       "https://archive.ics.uci.edu/ml/machine-learning-databases/heart-disease/";
 
-  private record Hospital(String site, String file, String sha256) {}
+  private record Hospital(String site, String file) {}
 
   private static final List<Hospital> HOSPITALS =
       List.of(
-          new Hospital(
-              "cleveland",
-              "processed.cleveland.data",
-              "a74b7efa387bc9d108d7d0115d831fe9b414b29ae7124f331b622b4efa0427c8"),
-          new Hospital(
-              "hungary",
-              "processed.hungarian.data",
-              "d1ad108f785768cd3d7e82dc522e6f5a61eea93cccfb3a46ee8076f73fc3d796"),
-          new Hospital(
-              "switzerland",
-              "processed.switzerland.data",
-              "834a405ccf5b66ab4056bb77794adc8df0b7125186454c0a1d002d33c6c3b314"),
-          new Hospital(
-              "long-beach",
-              "processed.va.data",
-              "e7c93d8d0d2acdadfa4c5e8de768e2191e7f618b952e29623f1f0d5949ff6b8f"));
+          new Hospital("cleveland", "processed.cleveland.data"),
+          new Hospital("hungary", "processed.hungarian.data"),
+          new Hospital("switzerland", "processed.switzerland.data"),
+          new Hospital("long-beach", "processed.va.data"));
 
   /** What the user chooses. */
   public static final class Options extends DemoOptions {
@@ -232,11 +221,12 @@ public final class HeartsDemo extends Demo<HeartsDemo.Result> {
         "The demo needs a connection to %s, or --data DIR with the files %s from there"
             .formatted(
                 ARCHIVE, HOSPITALS.stream().map(Hospital::file).collect(Collectors.joining(", ")));
+    Path recipe = examples.resolveSibling("reproduce/heart/table.yaml");
     FetchedFiles.Wanted wanted =
         new FetchedFiles.Wanted(
             "The patients of " + hospital.site(),
             hospital.file(),
-            hospital.sha256(),
+            ConfigReader.readYamlKeys(recipe).path("files").path(hospital.file()).asText(),
             URI.create(ARCHIVE + hospital.file()),
             instead + ". `tributary demo` runs without a network");
     return Files.readAllBytes(
