@@ -182,12 +182,17 @@ class FamilyPresetsIT {
     Path records = CoordinatorHome.job(coordinator.home(), name).root().resolve("rounds.jsonl");
     List<String> lines = Files.readAllLines(records);
     JsonNode last = new ObjectMapper().readTree(lines.get(lines.size() - 1));
+    JsonNode before = new ObjectMapper().readTree(lines.get(lines.size() - 2));
     for (JsonNode site : last.get("sites")) {
       assertThat(site.get("state").asText()).isEqualTo("folded");
       JsonNode accuracy = site.get("metrics").get(JobSpec.HELD_OUT_ACCURACY);
       assertThat(accuracy != null).isEqualTo(name.startsWith("classifier"));
       if (accuracy != null) {
-        assertThat(accuracy.asDouble()).isBetween(0.0, 1.0);
+        assertThat(before.at("/heldOut/sites"))
+            .as("the site's validation of the model that this round began with")
+            .filteredOn(each -> each.get("site").equals(site.get("site")))
+            .extracting(each -> each.at("/scores/accuracy"))
+            .containsExactly(accuracy);
       }
     }
   }

@@ -113,7 +113,9 @@ class SpamDemoIT {
         .as("6 updates of 770 floats, not of 22 million")
         .isBetween(6 * 770 * 4L, 500_000L);
     assertThat(json.path("seconds").asDouble()).isPositive();
-    assertThat(json.path("peakResidentBytes").asLong()).isBetween(1L, 8_000_000_000L);
+    assertThat(json.path("peakResidentBytes").asLong())
+        .as("the processes hold at least the encoder's 22 million floats")
+        .isGreaterThan(22_000_000L * Float.BYTES);
     assertThat(json.path("perSite")).hasSize(3);
     assertThat(json.path("perSite").findValuesAsText("macroF1Final"))
         .as("only where both kinds are held out")

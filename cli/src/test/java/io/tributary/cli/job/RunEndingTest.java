@@ -63,9 +63,11 @@ class RunEndingTest {
     JobSpec job = JobSpec.fromYaml(REGRESSION + DP_SGD);
     ending.scores(job, 0.5, 0.0, null);
     ending.remark(new BestRound(job, List.of()).remark(true));
-    assertThat(String.join("\n", lines()))
-        .contains("0.5000 before, hidden by noise after", "The loss is capped at")
-        .doesNotContain("accuracy", "not reported");
+    assertThat(lines())
+        .satisfiesExactly(
+            loss -> assertThat(loss).endsWith("0.5000 before, hidden by noise after"),
+            remark -> assertThat(remark).startsWith("The loss is capped at"))
+        .noneMatch(line -> line.contains("accuracy"));
   }
 
   @Test
