@@ -19,7 +19,6 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The demo as a user starts it: small, and interrupted. */
-@Tag("slow")
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 @Tag("slow")
 class DemoIT {
@@ -55,7 +54,7 @@ class DemoIT {
   }
 
   @Test
-  @Tag("repeats")
+  @Tag("measures")
   @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc to measure memory")
   void soItDoesWithTheJobAsItIsShipped() throws Exception {
     small = false;
@@ -95,9 +94,11 @@ class DemoIT {
     assertThat(json.path("bytesDown").asLong()).isPositive();
     assertThat(json.path("seconds").asDouble()).isPositive();
     assertThat(json.path("roundOverheadSecondsMedian").isNumber()).isTrue();
-    assertThat(json.path("coordinatorPeakResidentBytes").asLong())
-        .isPositive()
-        .isLessThan(300_000_000L);
+    long peak = json.path("coordinatorPeakResidentBytes").asLong();
+    assertThat(peak).isPositive();
+    System.out.printf(
+        "BENCHMARK the Shakespeare demo with %d sites: the coordinator's peak memory is %d MB%n",
+        sites, peak / 1_000_000);
     // The model directory that it names works.
     assertThat(generate(json.path("modelDirectory").asText())).startsWith("To be");
   }

@@ -59,14 +59,16 @@ class MuteSiteTest {
     assertThat(records.get(0).seconds()).isGreaterThanOrEqualTo(5);
   }
 
+  /** {@code StalledSiteTest} holds the upper bounds, on a fake clock. */
   @Test
   @Tag("measures")
-  void isGivenUpWithin90SecondsWhenTheJobSaysNothing() throws Exception {
+  void isGivenUpNoSoonerThanAfterAMinuteWhenTheJobSaysNothing() throws Exception {
     List<RoundRecord> records = play(null);
-    records.forEach(record -> System.out.println(record.round() + " " + record.seconds() + " s"));
-    assertThat(records.get(0).seconds()).isBetween(60.0, 90.0);
-    assertThat(records.subList(1, records.size()))
-        .allSatisfy(round -> assertThat(round.seconds()).isLessThan(5));
+    System.out.printf(
+        "BENCHMARK a mute site: given up after %.1f s; later rounds take up to %.2f s%n",
+        records.get(0).seconds(),
+        records.stream().skip(1).mapToDouble(RoundRecord::seconds).max().orElseThrow());
+    assertThat(records.get(0).seconds()).isGreaterThanOrEqualTo(60);
   }
 
   private List<RoundRecord> play(Long stallMillis) throws Exception {

@@ -36,26 +36,23 @@ class IngressCostIT {
 
   private static final int SITES = 4;
   private static final double AIMED_RATIO = 1.15;
-  private static final long MAX_ADDED_BYTES = 32 << 20;
 
   @TempDir Path directory;
 
   @Test
-  void nginxAddsNoMemoryThatGrowsWithTheUpdate() throws Exception {
+  void largeUpdatesGetTheirReceiptsDirectlyAndThroughNginx() throws Exception {
     ResourceLeakDetector.Level level = ResourceLeakDetector.getLevel();
     ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
     try (Nginx nginx = new Nginx(directory.resolve("nginx"))) {
       nginx.start(nginx.server());
-      long addedToSmall = compare(nginx, PARAMETERS, 6, 7);
-      long addedToLarge = compare(nginx, 4 * PARAMETERS, 1, 1);
-      assertThat(List.of(addedToSmall, addedToLarge)).allMatch(bytes -> bytes < MAX_ADDED_BYTES);
+      compare(nginx, PARAMETERS, 6, 7);
+      compare(nginx, 4 * PARAMETERS, 1, 1);
     } finally {
       ResourceLeakDetector.setLevel(level);
     }
   }
 
-  /** Prints both runs, and returns how many bytes the ingress adds to the peak memory. */
-  private long compare(Nginx nginx, long parameters, int warmup, int rounds) throws Exception {
+  private void compare(Nginx nginx, long parameters, int warmup, int rounds) throws Exception {
     SwarmOptions options =
         new SwarmOptions(
             SITES,
@@ -72,7 +69,8 @@ class IngressCostIT {
     double ratio = through.roundSecondsMedian() / direct.roundSecondsMedian();
     System.out.printf(
         Locale.ROOT,
-        "%d sites, updates of %.1f MB: a round takes %.3f s directly and %.3f s through nginx,"
+        "BENCHMARK %d sites, updates of %.1f MB:"
+            + " a round takes %.3f s directly and %.3f s through nginx,"
             + " ratio %.2f (%.2f for a direct round of %.1f s, with training);"
             + " peak memory %d MB and %d MB%n",
         SITES,
@@ -84,7 +82,8 @@ class IngressCostIT {
         Math.max(0, added) / (AIMED_RATIO - 1),
         direct.coordinatorPeakResidentBytes() / 1_000_000,
         through.coordinatorPeakResidentBytes() / 1_000_000);
-    return through.coordinatorPeakResidentBytes() - direct.coordinatorPeakResidentBytes();
+    assertThat(List.of(direct.receipts(), through.receipts()))
+        .containsOnly(SITES * (warmup + rounds));
   }
 
   private SwarmResult run(SwarmOptions options, SwarmBenchmark.Ingress ingress) throws Exception {

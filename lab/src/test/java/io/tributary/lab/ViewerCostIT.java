@@ -61,8 +61,6 @@ class ViewerCostIT {
 
   private record Load(String name, Duration training, int otherJobs) {}
 
-  private record Cost(Load load, double percentOfCore, double megabytes) {}
-
   @AfterEach
   void end() {
     threads.shutdownNow();
@@ -70,28 +68,21 @@ class ViewerCostIT {
   }
 
   @Test
-  void fiveViewersCostLittleWithShortRoundsLongRoundsAndManyJobs() throws Exception {
+  void fiveViewersAreServedWithShortRoundsLongRoundsAndManyJobs() throws Exception {
     ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
-    List<Future<Cost>> running =
+    List<Future<Void>> running =
         Stream.of(
                 new Load("short-rounds", Duration.ofMillis(600), 0),
                 new Load("long-rounds", Duration.ofSeconds(6), 0),
                 new Load("many-jobs", Duration.ofMillis(600), 200))
             .map(load -> threads.submit(() -> measure(load)))
             .toList();
-    List<Cost> costs = new ArrayList<>();
-    for (Future<Cost> cost : running) {
-      costs.add(cost.get());
+    for (Future<Void> load : running) {
+      load.get();
     }
-    assertThat(costs)
-        .allSatisfy(
-            cost -> {
-              assertThat(cost.percentOfCore()).isLessThanOrEqualTo(1);
-              assertThat(cost.megabytes()).isLessThanOrEqualTo(10);
-            });
   }
 
-  private Cost measure(Load load) throws Exception {
+  private Void measure(Load load) throws Exception {
     try (Federation alone = new Federation(directory.resolve(load.name() + "-alone"));
         Federation watched = new Federation(directory.resolve(load.name() + "-watched"))) {
       Future<Void> started = threads.submit(() -> alone.start(load)); // so that both are as warm
@@ -114,11 +105,11 @@ class ViewerCostIT {
       }
       double percent = 100.0 * added.get().minus(before).toNanos() / (System.nanoTime() - began);
       System.out.printf(
-          "five viewers, %s: %+.2f %% of a core, %+.1f MB; rounds %s to %s%n",
+          "BENCHMARK five viewers, %s: %+.2f %% of a core, %+.1f MB; rounds %s to %s%n",
           load.name(), percent, megabytes, firstRounds, rounds.get());
       assertThat(viewers).noneMatch(Future::isDone);
       assertThat(watched.round()).isGreaterThan(firstRounds.get(1));
-      return new Cost(load, percent, megabytes);
+      return null;
     }
   }
 

@@ -2,6 +2,7 @@ package io.tributary.lab.bench;
 
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.runtime.ResidentMemory;
+import java.util.function.LongSupplier;
 
 /**
  * Trains for many steps and watches resident memory: what leaks in each step shows after a
@@ -55,21 +56,26 @@ public final class SteadyBenchmark {
       throw new IllegalStateException("this system does not tell how much memory is resident");
     }
     try (BenchmarkSteps training = new BenchmarkSteps(config, batchSize, threads)) {
-      double first = training.step();
-      for (int i = 1; i < WARM_UP_STEPS; i++) {
-        training.step();
-      }
-      long before = heldBytes();
-      long most = before;
-      double last = first;
-      for (int i = 1; i <= steps; i++) {
-        last = training.step();
-        if (i % LOOK_EVERY == 0 || i == steps) {
-          most = Math.max(most, heldBytes());
-        }
-      }
-      return new Result(training.parameterCount(), steps, before, heldBytes(), most, first, last);
+      return watch(training, WARM_UP_STEPS, steps, SteadyBenchmark::heldBytes);
     }
+  }
+
+  static Result watch(BenchmarkSteps training, int warmUpSteps, int steps, LongSupplier held) {
+    double first = training.step();
+    for (int i = 1; i < warmUpSteps; i++) {
+      training.step();
+    }
+    long before = held.getAsLong();
+    long most = before;
+    double last = first;
+    for (int i = 1; i <= steps; i++) {
+      last = training.step();
+      if (i % LOOK_EVERY == 0 || i == steps) {
+        most = Math.max(most, held.getAsLong());
+      }
+    }
+    return new Result(
+        training.parameterCount(), steps, before, held.getAsLong(), most, first, last);
   }
 
   /**

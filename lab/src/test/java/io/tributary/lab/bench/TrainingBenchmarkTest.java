@@ -21,6 +21,7 @@ class TrainingBenchmarkTest {
 
   @Test
   @Tag("slow")
+  @Tag("measures")
   void resultIsConsistentWithItself() {
     TransformerConfig config = new TransformerConfig(96, 16, 1, 2, 32, 8);
     TrainingBenchmark.Result result = TrainingBenchmark.run(config, 2, 1, 5);
@@ -30,8 +31,22 @@ class TrainingBenchmarkTest {
         .isPositive();
     assertThat(result.tokensPerSecond())
         .isCloseTo(16 / result.stepMillisMedian() * 1e3, within(1e-6));
-    assertThat(result.sgemmPeakGflopsPerSecond()).isGreaterThan(result.gflopsPerSecond());
-    assertThat(result.shareOfSgemmPeak()).isBetween(0.0, 1.0);
+    assertThat(result.gflopsPerSecond())
+        .isCloseTo(
+            TrainingBenchmark.flopsPerStep(config, 2) / result.stepMillisMedian() / 1e6,
+            within(1e-9));
+    assertThat(result.sgemmPeakGflopsPerSecond()).isFinite().isPositive();
+    assertThat(result.shareOfSgemmPeak())
+        .isEqualTo(result.gflopsPerSecond() / result.sgemmPeakGflopsPerSecond());
+    System.out.printf(
+        "BENCHMARK a tiny model's step: %.3f GFLOP/s; a large matrix product: %.1f GFLOP/s%n",
+        result.gflopsPerSecond(), result.sgemmPeakGflopsPerSecond());
+  }
+
+  @Test
+  @Tag("slow")
+  void fiveStepsAndAThreadAreNeeded() {
+    TransformerConfig config = new TransformerConfig(96, 16, 1, 2, 32, 8);
     assertThatThrownBy(() -> TrainingBenchmark.run(config, 2, 1, 4))
         .hasMessageContaining("steps is 4");
     assertThatThrownBy(() -> TrainingBenchmark.run(config, 2, 0, 5))

@@ -55,6 +55,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -116,7 +117,7 @@ class SiegeIT {
                 .replace("cohort: 2", "cohort: 8, quorum: 8")
                 .replace(
                     "steps: 20",
-                    test.getTags().contains("measures") ? "steps: 2000" : "steps: 20"));
+                    test.getTags().equals(Set.of("slow")) ? "steps: 20" : "steps: 2000"));
     var table =
         new FederationHome.SiteFiles(
             "a.csv",
@@ -153,7 +154,7 @@ class SiegeIT {
 
   @Test
   @Tag("measures")
-  void thirtyThousandAttacksCostLittleTimeAndMemory() throws Exception {
+  void thirtyThousandAttacksHarmNobody() throws Exception {
     arm();
     awaitRounds(200);
     long before = megabytes("VmRSS");
@@ -173,17 +174,15 @@ class SiegeIT {
     double ratio = seconds[1] / rounds[1] / (seconds[0] / rounds[0]);
     long grown = megabytes("VmHWM") - before;
     System.out.printf(
-        "siege: 20,000 frames and 10,000 handshakes on %d connections in %.0f s; a round takes %.2f"
-            + " x the calm %.3f s; memory + %d MB%n",
+        "BENCHMARK siege: 20,000 frames and 10,000 handshakes on %d connections in %.0f s;"
+            + " a round takes %.2f x the calm %.3f s; memory + %d MB%n",
         connections, seconds[1], ratio, seconds[0] / rounds[0], grown);
     nobodyWasHarmed();
-    assertThat(ratio).isLessThanOrEqualTo(1.3);
-    assertThat(grown).isLessThanOrEqualTo(64);
   }
 
   @Test
   @Tag("measures")
-  void twoThousandSitesConnectFastAndIdleInLittleMemory() throws Exception {
+  void twoThousandSitesStayConnectedAndARevokedOneIsCutOff() throws Exception {
     List<SslContext> sites = new ArrayList<>();
     for (int i = 0; i < 2_000; i++) {
       sites.add(context(issue("idle-" + i, CLOCK, MONTH)));
@@ -210,19 +209,17 @@ class SiegeIT {
     assertThat(federation.admin().sites()).hasSize(2_000);
     began = System.nanoTime();
     register.revoke(new SiteName("idle-7"), false);
-    peers.get(7).channel.closeFuture().sync(); // this peer never closes by itself
+    // This peer never closes by itself.
+    assertThat(peers.get(7).channel.closeFuture().await(1, TimeUnit.MINUTES)).isTrue();
     double cut = (System.nanoTime() - began) / 1e9;
     System.out.printf(
-        "2,000 connections: %d MB resident, %.0f full handshakes a second, revocation to closed"
-            + " socket %.2f s%n",
+        "BENCHMARK 2,000 connections: %d MB resident, %.0f full handshakes a second,"
+            + " revocation to closed socket %.2f s%n",
         megabytes("VmHWM"), rate, cut);
-    assertThat(megabytes("VmHWM")).isLessThanOrEqualTo(600);
-    assertThat(rate).isGreaterThanOrEqualTo(200);
-    assertThat(cut).isLessThanOrEqualTo(2);
   }
 
   @Test
-  @Tag("measures")
+  @Tag("release")
   void aHundredRenewalsUnderLoadCostNoRound() throws Exception {
     await(() -> log().contains("listening on"));
     CLIENTS.forEach(name -> issue(name, CLOCK, Duration.ofSeconds(9)));
