@@ -55,7 +55,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -117,7 +116,7 @@ class SiegeIT {
                 .replace("cohort: 2", "cohort: 8, quorum: 8")
                 .replace(
                     "steps: 20",
-                    test.getTags().equals(Set.of("slow")) ? "steps: 20" : "steps: 2000"));
+                    test.getTags().contains("measures") ? "steps: 2000" : "steps: 20"));
     var table =
         new FederationHome.SiteFiles(
             "a.csv",
@@ -187,6 +186,7 @@ class SiegeIT {
     for (int i = 0; i < 2_000; i++) {
       sites.add(context(issue("idle-" + i, CLOCK, MONTH)));
     }
+    await(() -> Files.exists(home.run()) && log().contains("listening on"));
     federation.admin().pause("patients");
     List<Peer> peers = new ArrayList<>();
     long began = 0;
@@ -218,8 +218,9 @@ class SiegeIT {
         megabytes("VmHWM"), rate, cut);
   }
 
+  /** Its certificates last nine seconds, so it needs the idle machine of the benchmarks. */
   @Test
-  @Tag("release")
+  @Tag("measures")
   void aHundredRenewalsUnderLoadCostNoRound() throws Exception {
     await(() -> log().contains("listening on"));
     CLIENTS.forEach(name -> issue(name, CLOCK, Duration.ofSeconds(9)));
@@ -227,7 +228,7 @@ class SiegeIT {
     await(
         () -> Files.readString(home.log("clients")).split("certificate renewed", -1).length > 100);
     nobodyWasHarmed();
-    System.out.printf("100 renewals in %d rounds%n", round());
+    System.out.printf("BENCHMARK 100 renewals of certificates: %d rounds meanwhile%n", round());
   }
 
   private void arm() throws Exception {
