@@ -206,4 +206,18 @@ class StatedKeysTest {
     assertThat(here.run(0, "model export --model ~new --format peft --out ~b"))
         .contains("pipeline");
   }
+
+  @Test
+  void deletingAContinuedJobDeletesTheBaseOfItsFallbackToo() throws IOException {
+    here.run(0, "simulate --job ~job.yaml --data ~sites --rounds 1 --out ~run");
+    here.write("next.yaml", "{name: next, model: {from: run}}");
+    Path bases = here.directory().resolve("home/bases");
+    try (CoordinatorServer server = serve("home")) {
+      here.run(0, "job submit --job ~next.yaml" + CONFIG);
+      assertThat(bases.toFile().list()).hasSize(2);
+      server.jobs().stop("next").join();
+      here.run(0, "job delete next" + CONFIG);
+      assertThat(bases).isEmptyDirectory();
+    }
+  }
 }

@@ -8,11 +8,15 @@ import io.tributary.coordinator.AdminClient;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
 /** The sites' answers to a job, or to the fallback that their policies would make it take. */
 @NullMarked
 record CheckedJob(JobSpec job, Map<String, SiteCheck> answers) {
+  private static final Pattern LIMITS =
+      Pattern.compile("policy\\.(jobs|models|max-bytes|max-steps-per-task|statistics)");
+
   static CheckedJob of(Submission submission, AdminClient coordinator, Consumer<String> warn) {
     JobSpec job = submission.job();
     List<JobSpec> fallbacks = submission.fallbacks();
@@ -21,6 +25,14 @@ record CheckedJob(JobSpec job, Map<String, SiteCheck> answers) {
         new CheckedJob(
             fallbacks.isEmpty() ? job : coordinator.choice(job, fallbacks).orElse(job), answers);
     if (first.able() >= submission.minSites() || !first.onlyPoliciesObject()) {
+      answers.forEach(
+          (site, answer) -> {
+            if (!fallbacks.isEmpty() && LIMITS.matcher(String.valueOf(answer.refusal())).find()) {
+              warn.accept(
+                  site
+                      + " may still take part: when the job starts, it takes an earlier release's defaults if the site's policy allows those.");
+            }
+          });
       return first;
     }
     for (JobSpec fallback : fallbacks) {
@@ -54,8 +66,6 @@ record CheckedJob(JobSpec job, Map<String, SiteCheck> answers) {
             .map(SiteCheck::refusal)
             .allMatch(
                 why ->
-                    why == null
-                        || why.matches(
-                            "(?s).*policy\\.(jobs|models|max-bytes|max-steps-per-task|least-cell|statistics).*"));
+                    why == null || LIMITS.matcher(why).find() || why.contains("policy.least-cell"));
   }
 }

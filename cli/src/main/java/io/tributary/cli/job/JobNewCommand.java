@@ -295,7 +295,8 @@ final class JobNewCommand extends Verb {
                 fineTunes ? DraftText.with(job, Map.of("model.from", "the-model")) : job, Set.of())
             .problems();
     if (!problems.isEmpty()) {
-      throw UserErrorException.usage("--set does not fit " + problems.get(0).message());
+      throw UserErrorException.usage(
+          "--set does not fit " + problems.get(0).message().replaceFirst(" line \\d+:", ":"));
     }
   }
 

@@ -229,7 +229,7 @@ final class PredictCommand extends Verb {
     }
     if (misfit.isPresent()) {
       throw UserErrorException.failed(
-          misfit.get() + ". All rows were written, and the column note names those cells");
+          misfit.get() + ". The output has every row, and its column note names those cells");
     }
     if (out == null && unanswered > 0) {
       err()

@@ -283,14 +283,15 @@ public final class ApprovalFiles {
                         || (word.length() >= SHORT_DIGITS && job.digest().startsWith(word)))
             .toList();
     // A file and the jobs that it covers are one job to the steward.
-    if (found.size() > 1
-        && found.stream().map(job -> fileOrOwn(job.digest())).distinct().count() == 1) {
-      found = found.stream().filter(job -> coveredBy(job.digest()).isEmpty()).toList();
-    }
+    List<String> digests = found.stream().map(Entry::digest).toList();
+    found =
+        found.stream()
+            .filter(job -> coveredBy(job.digest()).filter(digests::contains).isEmpty())
+            .toList();
     if (found.size() != 1) {
       throw UserErrorException.usage(
           found.isEmpty()
-              ? "this site knows no job %s: `tributary client jobs` shows all; name one, or at least %d digits of its digest"
+              ? "this site knows no job %s: `tributary client jobs` shows all; name one, or at least %d digits of its digest. A file is known after `tributary client explain --job FILE`"
                   .formatted(word, SHORT_DIGITS)
               : "%s stands for %d jobs: name one by its digest, %s"
                   .formatted(

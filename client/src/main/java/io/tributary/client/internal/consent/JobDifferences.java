@@ -7,6 +7,7 @@ import io.tributary.common.job.internal.JobStudy;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.older.StatedTimes;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,14 +20,13 @@ public final class JobDifferences {
 
   private JobDifferences() {}
 
-  /** Compares an undecided job with the newest approved one of its name. */
+  /** Compares an undecided job with the most similar approved one of its name. */
   public static Optional<String> toApproved(ApprovalFiles approvals, JobSpec job, String digest) {
     if (approvals.decision(digest).isPresent()) {
       return Optional.empty();
     }
     return approvals.list().stream()
         .filter(other -> other.name().equals(job.name()) && other.state().equals("approved"))
-        .findFirst()
         .flatMap(
             other ->
                 approvals
@@ -34,7 +34,9 @@ public final class JobDifferences {
                     .map(
                         before ->
                             "This job differs from the approved job %.12s: %s."
-                                .formatted(other.digest(), between(keys(before), keys(job)))));
+                                .formatted(other.digest(), between(keys(before), keys(job))))
+                    .stream())
+        .min(Comparator.comparingInt(String::length));
   }
 
   private static JsonNode keys(JobSpec job) {

@@ -391,7 +391,7 @@ final class AdminApi {
     return done(
             submit
                 .apply(submission, submitter(asker))
-                .whenComplete((view, refusal) -> awaited.submitted(job))
+                .whenComplete((view, refusal) -> submission.choices().forEach(awaited::submitted))
                 .thenApply(
                     view -> {
                       books
