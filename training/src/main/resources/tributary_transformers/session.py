@@ -85,12 +85,18 @@ class Loaded:
 
     @torch.no_grad()
     def score(self, body: Json) -> tuple[Json, torch.Tensor]:
-        total, right = torch.zeros((), dtype=torch.float64), 0
+        """The summed loss, and for each target whether it is the likeliest token."""
+        total = torch.zeros((), dtype=torch.float64)
+        by_example: dict[int, torch.Tensor] = {}
         for indices in self.forward.micro_batches(body["examples"]):
             examples = [body["examples"][index] for index in indices]
+            hits = []
             for logits, targets in self.memory.chunks.of(examples):
                 total += functional.cross_entropy(logits, targets, reduction="sum").cpu()
-                right += int((logits.argmax(1) == targets).sum())
+                hits.append((logits.argmax(1) == targets).cpu())
+            counts = [sum(target != NO_TARGET for target in example["targets"]) for example in examples]
+            by_example.update(zip(indices, torch.split(torch.cat(hits), counts), strict=True))
+        right = [hit for index in sorted(by_example) for hit in by_example[index].tolist()]
         return {"loss": total.item() if total.isfinite() else None, "right": right}, NOTHING
 
     @torch.no_grad()

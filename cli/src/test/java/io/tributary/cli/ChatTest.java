@@ -3,13 +3,16 @@ package io.tributary.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.tributary.common.store.Json;
 import io.tributary.coordinator.job.JobSummary;
+import io.tributary.coordinator.job.RoundRecord;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -23,6 +26,9 @@ import org.junit.jupiter.api.Timeout;
 class ChatTest extends ExampleFederation {
   private static final String ANSWER =
       "generate --model ~run --chat --temperature 0 --max-tokens 9 --prompt ";
+
+  private static final String SHOW = "job show chat --config ~coordinator.yaml";
+  private static final String EXPLAIN = "client explain --config ~north.yaml --job ~job.yaml";
 
   @BeforeEach
   void federate() throws IOException {
@@ -119,6 +125,110 @@ class ChatTest extends ExampleFederation {
     job("from: merged");
     assertThat(run(0, "client data --config ~north.yaml --job ~job.yaml"))
         .contains("q0=[[ok<open>]]");
+  }
+
+  /** The model learns north's answer. South's answers are arbitrary in their last token. */
+  private void unlikeSites() throws IOException {
+    job("from: tiny");
+    Files.writeString(
+        directory.resolve("sites/south/a.csv"),
+        IntStream.range(0, 20)
+            .mapToObj(i -> "q" + i + ",ok" + (char) ('A' + i) + "\n")
+            .collect(Collectors.joining("", "prompt,completion\n", "")));
+    change("job.yaml", "rounds: 2", "rounds: 2, data: {held-out-share: 0.3}");
+  }
+
+  @Test
+  void theRightAnswersAreThoseThatGreedyDecodingWrites() throws IOException {
+    unlikeSites();
+    List<String> wanted = List.of("ok", "o", "okk", "ok", "no", "ok", "ox");
+    String turn =
+        "{\"role\": \"user\", \"content\": \"q%s\"}, {\"role\": \"assistant\", \"content\": \"%s\"}";
+    StringBuilder test = new StringBuilder();
+    for (int i = 0; i < wanted.size(); i++) {
+      // A second answer that is cut off is not counted, and neither is one that never begins.
+      String more = i > 1 ? "" : ", " + turn.formatted("1".repeat(40 * i), "k".repeat(40));
+      test.append("{\"messages\": [")
+          .append(turn.formatted(i, wanted.get(i)))
+          .append(more)
+          .append("]}\n");
+    }
+    Files.writeString(directory.resolve("test.jsonl"), test);
+
+    JsonNode result = simulate("~sites --test ~test.jsonl");
+
+    long right =
+        IntStream.range(0, wanted.size())
+            .filter(i -> printed(ANSWER + "q" + i).equals(wanted.get(i) + "\n"))
+            .count();
+    assertThat(right).isPositive();
+    assertThat(result.path("testRightAnswers"))
+        .hasToString("{\"right\":" + right + ",\"total\":7}");
+    String evaluate = "evaluate --model ~run --data ~test.jsonl";
+    assertThat(json(evaluate).path("answerAccuracy").asDouble()).isEqualTo(right / 7.0);
+    assertThat(run(0, evaluate)).contains("token accuracy", "the " + right + " of 7 answers");
+  }
+
+  private RoundRecord.HeldOut atRealSites() throws Exception {
+    start("north", "south");
+    run(0, "job submit --job ~job.yaml --config ~coordinator.yaml");
+    assertThat(coordinator.jobs().ended("chat").get().outcome()).isEqualTo("completed");
+    return Json.MAPPER.treeToValue(
+        json(SHOW).at("/status/history/2/heldOut"), RoundRecord.HeldOut.class);
+  }
+
+  @Test
+  void theSiteThatTheModelFailsIsNamed() throws Exception {
+    unlikeSites();
+    assertThat(run(0, EXPLAIN)).contains("right in every token", "gets right");
+    RoundRecord.HeldOut last = atRealSites();
+    assertThat(last.sites()).map(site -> site.rightAnswers().share()).containsExactly(1.0, 0.0);
+    assertThat(last.scores()).isNull();
+
+    String named = "The model fails [^:]*: south 0.000";
+    assertThat(run(0, SHOW)).containsPattern(named);
+    run(0, "job report chat --out ~r.html --config ~coordinator.yaml");
+    assertThat(directory.resolve("r.html"))
+        .content()
+        .containsPattern(named)
+        .contains("validation tokens");
+    assertThat(directory.resolve("r-sites.csv"))
+        .content()
+        .contains("\"held-out examples\",\"loss\",\"accuracy\"");
+    assertThat(run(0, "simulate --job ~job.yaml --out ~run --data ~sites --compare"))
+        .containsPattern("warning: " + named)
+        .containsPattern("north +\\d+ +1.0000 +1.0000");
+    assertThat(
+            json("client compare chat --config ~north.yaml")
+                .findPath("federated")
+                .path("answerAccuracy")
+                .asDouble())
+        .isEqualTo(1);
+  }
+
+  @Test
+  void aPolicyWithoutScoresKeepsTheCountAtTheSite() throws Exception {
+    job("from: tiny");
+    change("north.yaml", "(?m)^home:", "policy: {metrics: [held-out-loss]}\nhome:");
+    assertThat(run(0, EXPLAIN)).doesNotContain("right in every token", "gets right");
+    RoundRecord.HeldOut last = atRealSites();
+    assertThat(last.sites().get(0).loss()).isNotNull();
+    assertThat(last.sites())
+        .map(RoundRecord.SiteLoss::rightAnswers)
+        .containsExactly(null, last.rightAnswers());
+    assertThat(run(0, SHOW)).contains("at 1 of 2 sites");
+  }
+
+  @Test
+  void aPrivateJobHasNoCount() throws Exception {
+    unlikeSites();
+    change(
+        "job.yaml",
+        "rounds: 2",
+        "rounds: 2, privacy: {protect: record, epsilon: 8, delta: 0.00001}");
+    change("job.yaml", "steps: 15", "steps: 1");
+    assertThat(run(0, EXPLAIN)).doesNotContain("right in every token", "gets right");
+    assertThat(Json.of(atRealSites())).contains("capped-loss").doesNotContain("rightAnswers");
   }
 
   @Test

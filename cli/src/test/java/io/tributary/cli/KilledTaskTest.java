@@ -3,6 +3,7 @@ package io.tributary.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
@@ -19,6 +20,7 @@ import io.tributary.simulation.virtual.SimulationOptions;
 import io.tributary.training.PrivateSteps;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -124,6 +126,21 @@ class KilledTaskTest implements TaskControl {
         trainer -> trainer.evaluate(new EvaluationTask(job, 1, weights()), this);
 
     assertThat(afterAKill(evaluate)).isEqualTo(inProcess("calm", -1, evaluate));
+  }
+
+  @Test
+  void soDoesTheCountOfAnswers() throws IOException {
+    prepare(DataKind.CONVERSATIONS, "data: {held-out-share: 0.5}");
+    Path file =
+        Files.writeString(directory.resolve("many.jsonl"), TinyAssistant.conversations(1_200));
+    data = SiteData.read(DataSource.of(file.toString()), null);
+    Function<ModelTrainer, LocalEvaluation> evaluate =
+        trainer -> trainer.evaluate(new EvaluationTask(job, 1, weights()), this);
+
+    LocalEvaluation resumed = afterAKill(evaluate);
+
+    assertThat(resumed.rightAnswers()).isNotNull();
+    assertThat(resumed).isEqualTo(inProcess("calm", -1, evaluate));
   }
 
   private float[] trainPrivately(ModelTrainer trainer) {

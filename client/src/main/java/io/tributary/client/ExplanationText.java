@@ -95,6 +95,9 @@ record ExplanationText(UpdateExplanation leaving) {
             "Multi-label sends them for each of %d thresholds.",
             ThresholdCounts.THRESHOLDS.size());
         line(out, "A language model with evaluate.target-accuracy: the number of correct tokens.");
+        line(
+            out,
+            "A language model on conversations: the number of answers, and of those that are right in every token.");
       }
     }
     line(out, "\nAll messages that this site sends, with their fields:");

@@ -114,7 +114,9 @@ final class UpdateExplanationTest {
                     "privacy.score_noise",
                     "privacy.renyi_costs",
                     "training_classes",
-                    "threshold_counts")));
+                    "threshold_counts",
+                    "whole_answers",
+                    "right_answers")));
     assertThat(explanation.text())
         .contains(
             "update.total_bytes, update.chunk_bytes, update.chunk_digests, weight, metrics",

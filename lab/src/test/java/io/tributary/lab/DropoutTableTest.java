@@ -11,7 +11,22 @@ import org.junit.jupiter.api.Test;
 class DropoutTableTest {
   private static RoundLine line(int round, String outcome, int folded) {
     return new RoundLine(
-        round, 1, outcome, 20, folded, 20 - folded, 0, 0, 2.0, 100, 1, 1.0, 2.0, "digest", null);
+        round,
+        1,
+        outcome,
+        20,
+        folded,
+        20 - folded,
+        0,
+        0,
+        2.0,
+        100,
+        1,
+        1.0,
+        2.0,
+        "digest",
+        null,
+        null);
   }
 
   private static SimulationResult result(double dropout, long seed, double loss, int... folded) {
@@ -43,6 +58,7 @@ class DropoutTableTest {
         null,
         "out",
         lines,
+        null,
         null,
         null);
   }

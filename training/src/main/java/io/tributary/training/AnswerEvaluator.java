@@ -4,12 +4,14 @@ import io.tributary.common.head.StoredFields;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.scores.RightAnswers;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.finetune.FineTuningEngine;
 import io.tributary.training.pretrained.internal.heads.ConstrainedTags;
 import io.tributary.training.torch.TorchEngine;
 import java.io.IOException;
+import java.util.BitSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -27,6 +29,9 @@ final class AnswerEvaluator {
   private double loss;
   private long targets;
   private long right;
+  private long wholeAnswers;
+  private long rightAnswers;
+  private final BitSet rightSlots = new BitSet(); // of the batch at hand
   private final AnswerSums.Counter counter; // of a classifier
   private final EntityTally entities; // of a tagger
   private final ValueTally values; // of real targets
@@ -50,10 +55,12 @@ final class AnswerEvaluator {
   void add(LanguageModelEngine model, float[] parameters, TokenBatch batch) {
     if (model instanceof TorchEngine torch && head.languageModel()) {
       TorchEngine.Score score = torch.score(parameters, batch);
-      addTokens(score.loss(), batch.targetCount(), score.right());
+      addTokens(score.loss(), batch.targetCount(), score.right().cardinality());
+      rightSlots.or(score.right());
+      countAnswers(batch, 0, batch.sequences());
     } else if (model instanceof FineTuningEngine tuned && head.languageModel()) {
-      tuned.score(
-          parameters, batch, (slot, ownLoss, isRight) -> addTokens(ownLoss, 1, isRight ? 1 : 0));
+      tuned.score(parameters, batch, this::addToken);
+      countAnswers(batch, 0, batch.sequences());
     } else {
       add((same, each) -> model.logitsAtTargets(parameters, same, each), batch);
     }
@@ -62,6 +69,7 @@ final class AnswerEvaluator {
   /** The same for anything that gives the logits of each slot with a target. */
   void add(BiConsumer<TokenBatch, ObjIntConsumer<float[]>> model, TokenBatch batch) {
     model.accept(batch, (logits, slot) -> addSlot(logits, batch, slot));
+    countAnswers(batch, 0, batch.sequences());
     if (entities != null) {
       entities.add(batch, answered);
     }
@@ -78,7 +86,39 @@ final class AnswerEvaluator {
         batch);
   }
 
-  void addTokens(double summedLoss, long count, long rightCount) {
+  /** Adds a language model's evaluation of other sequences. */
+  void add(Evaluation other) {
+    addTokens(other.totalLoss(), other.targetCount(), other.rightCount());
+    if (other.rightAnswers() != null) {
+      wholeAnswers += other.rightAnswers().total();
+      rightAnswers += other.rightAnswers().right();
+    }
+  }
+
+  /** Counts the answers of these sequences, once all their tokens are added. */
+  private void countAnswers(TokenBatch batch, int from, int to) {
+    for (int sequence = from; sequence < to; sequence++) {
+      int start = sequence * batch.length();
+      int end = start + batch.answersEnd(sequence);
+      for (int slot = start; slot <= end; slot++) {
+        if (slot == end || batch.target(slot) == TokenBatch.NO_TARGET) {
+          if (slot > start) {
+            wholeAnswers++;
+            rightAnswers += rightSlots.nextClearBit(start) >= slot ? 1 : 0;
+          }
+          start = slot + 1;
+        }
+      }
+    }
+    rightSlots.clear();
+  }
+
+  private void addToken(int slot, double ownLoss, boolean isRight) {
+    addTokens(ownLoss, 1, isRight ? 1 : 0);
+    rightSlots.set(slot, isRight);
+  }
+
+  private void addTokens(double summedLoss, long count, long rightCount) {
     loss += summedLoss;
     targets += count;
     right += rightCount;
@@ -91,16 +131,21 @@ final class AnswerEvaluator {
         Stream.generate(() -> new AnswerEvaluator(config, 1)).limit(batch.sequences()).toList();
     if (each.size() == 1) {
       each.get(0).add(model, parameters, batch);
-    } else if (model instanceof FineTuningEngine tuned) {
+      return List.of(each.get(0).evaluation());
+    }
+    if (model instanceof FineTuningEngine tuned) {
       tuned.score(
           parameters,
           batch,
-          (slot, loss, right) -> each.get(slot / batch.length()).addTokens(loss, 1, right ? 1 : 0));
+          (slot, loss, right) -> each.get(slot / batch.length()).addToken(slot, loss, right));
     } else {
       model.logitsAtTargets(
           parameters,
           batch,
           (logits, slot) -> each.get(slot / batch.length()).addSlot(logits, batch, slot));
+    }
+    for (int sequence = 0; sequence < each.size(); sequence++) {
+      each.get(sequence).countAnswers(batch, sequence, sequence + 1);
     }
     return each.stream().map(AnswerEvaluator::evaluation).toList();
   }
@@ -124,13 +169,12 @@ final class AnswerEvaluator {
     for (int i = 0; i < answers; i++) {
       sum += Math.exp(logits[i] - largest);
     }
-    loss += Math.log(sum) + largest - logits[target];
-    targets++;
     int answer = firstOf(logits, largest);
     if (entities != null) {
       answered[slot] = logits.clone();
     }
-    right += answer == target && logits[answer] == largest ? 1 : 0; // NaN never is
+    boolean isRight = answer == target && logits[answer] == largest; // NaN never is
+    addToken(slot, Math.log(sum) + largest - logits[target], isRight);
     if (counter != null) {
       double[] probabilities = new double[answers];
       for (int i = 0; i < answers; i++) {
@@ -154,6 +198,8 @@ final class AnswerEvaluator {
     loss = fields.real(loss);
     targets = fields.whole(targets);
     right = fields.whole(right);
+    wholeAnswers = fields.whole(wholeAnswers);
+    rightAnswers = fields.whole(rightAnswers);
   }
 
   long targetCount() {
@@ -169,6 +215,7 @@ final class AnswerEvaluator {
         loss,
         targets,
         right,
-        entities != null ? entities.sums() : counter == null ? AnswerSums.NONE : counter.sums());
+        entities != null ? entities.sums() : counter == null ? AnswerSums.NONE : counter.sums(),
+        wholeAnswers == 0 ? null : new RightAnswers(rightAnswers, wholeAnswers));
   }
 }

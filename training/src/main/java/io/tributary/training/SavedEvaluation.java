@@ -24,6 +24,9 @@ final class SavedEvaluation {
   /** A shorter evaluation is not worth a file. */
   private static final int MIN_BATCHES = 16;
 
+  /** Part of the name of saved sums. The first format had no answers, and is computed anew. */
+  private static final int FORMAT = 2;
+
   private final HeadRules head;
   private final AnswerEvaluator evaluator;
   private final int batches;
@@ -42,7 +45,7 @@ final class SavedEvaluation {
     this.sums =
         model
             .filter(any -> head.languageModel())
-            .map(name -> new LoopCheckpoint(() -> List.of(name), evaluator::store));
+            .map(name -> new LoopCheckpoint(() -> List.of(name, FORMAT), evaluator::store));
     this.logits =
         model
             .filter(any -> !head.languageModel())

@@ -110,13 +110,13 @@ public final class TextScorer {
                 packer.add(
                     one,
                     window -> {
-                      total.ifPresent(
-                          sums ->
-                              sums.addTokens(
-                                  window.totalLoss(), window.targetCount(), window.rightCount()));
+                      total.ifPresent(sums -> sums.add(window));
                       each.accept(
                           new ScoredExample.Tokens(
-                              window.totalLoss(), window.targetCount(), window.rightCount()),
+                              window.totalLoss(),
+                              window.targetCount(),
+                              window.rightCount(),
+                              window.rightAnswers()),
                           place);
                       windowDone.run();
                     }));

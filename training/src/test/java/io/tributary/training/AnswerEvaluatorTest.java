@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.within;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.scores.RightAnswers;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.TokenBatch;
 import java.util.Arrays;
@@ -51,6 +52,28 @@ class AnswerEvaluatorTest {
     assertThat(evaluation.rightCount()).isEqualTo(1);
     assertThat(evaluation.accuracy()).isEqualTo(0.5);
     assertThat(evaluation.meanLoss()).isCloseTo(Math.log(4), within(1e-6));
+  }
+
+  @Test
+  void eachRunOfTargetsIsAnAnswerThatOneWrongTokenSpoils() {
+    TransformerConfig config = new TransformerConfig(3, 4, 1, 1, 4, 5);
+    int[][] targets = {{0, 1, -1, 0, 0}, {0, -1, -1, 0, 0}, {0, 0, 0, 0, 0}};
+    TokenBatch batch = TokenBatch.of(config, 3);
+    for (int slot = 0; slot < 15; slot++) {
+      batch.setTarget(slot / 5, slot % 5, targets[slot / 5][slot % 5]);
+    }
+    batch.setAnswersEnd(0, 5);
+    batch.setAnswersEnd(
+        1, 3); // its second answer is cut off, and the third sequence is running text
+    float[] alwaysZero = new float[45];
+    AnswerEvaluator judge = new AnswerEvaluator(config, 3);
+
+    judge.add(ECHO, alwaysZero, batch);
+
+    assertThat(judge.evaluation().rightAnswers()).isEqualTo(new RightAnswers(2, 3));
+    assertThat(AnswerEvaluator.ofEachSequence(config, ECHO, alwaysZero, batch))
+        .map(Evaluation::rightAnswers)
+        .containsExactly(new RightAnswers(1, 2), new RightAnswers(1, 1), null);
   }
 
   @Test

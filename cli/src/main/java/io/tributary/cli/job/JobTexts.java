@@ -6,8 +6,10 @@ import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.Scores;
+import io.tributary.common.job.internal.ScoreWords;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.job.internal.ValidationJob;
+import io.tributary.common.page.Sheet;
 import io.tributary.common.time.Durations;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.coordinator.JobDetails;
@@ -19,6 +21,7 @@ import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.internal.views.ScoredSites;
 import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.coordinator.internal.views.SiteShares;
+import io.tributary.coordinator.job.AnswerShares;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.PrivateResults;
 import io.tributary.coordinator.job.RoundRecord;
@@ -232,7 +235,7 @@ final class JobTexts {
         .flatMap(last -> last.sites().stream())
         .filter(site -> site.state().equals("refused"))
         .forEach(site -> out.printf("%s refused: %s%n", site.site(), site.reason()));
-    scores(out, job.job(), status.history(), modelDigest);
+    scores(out, job.job(), spec, status.history(), modelDigest);
     shown(
             status.history().stream()
                 .filter(
@@ -247,6 +250,19 @@ final class JobTexts {
                 out.printf(
                     "The scores of round %s cover the validation data of %s.%n",
                     record.round(), ScoredSites.of(job.job(), record.heldOut()).names()));
+    shown(
+            status.history().stream().filter(record -> record.heldOut() != null).toList(),
+            modelDigest)
+        .ifPresent(record -> answers(out, record));
+  }
+
+  private static void answers(PrintWriter out, RoundRecord record) {
+    AnswerShares.of(record.heldOut())
+        .ifPresent(
+            shares ->
+                out.printf(
+                    "%nThe model of round %s has an answer accuracy of %s.%n%n%s%n",
+                    record.round(), shares.pooled(), new Sheet(shares.sections()).terminal()));
   }
 
   /** Returns the record of a model, or else the newest one. */
@@ -278,7 +294,7 @@ final class JobTexts {
 
   /** The scores of every round, and those of one model at every site. */
   private static void scores(
-      PrintWriter out, JobView job, List<RoundRecord> history, String modelDigest) {
+      PrintWriter out, JobView job, JobSpec spec, List<RoundRecord> history, String modelDigest) {
     List<RoundRecord> scored =
         history.stream()
             .filter(record -> record.heldOut() != null && record.heldOut().scores() != null)
@@ -289,7 +305,14 @@ final class JobTexts {
     RoundRecord shown = shown(scored, modelDigest).orElseThrow();
     Scores all = shown.heldOut().scores();
     String heads = all.heads();
-    out.printf("%n%s%n%5s%s%n", "validation: " + all.legend(), "round", heads);
+    out.printf(
+        "%n%s%n%5s%s%n",
+        "validation: "
+            + (ScoreWords.countsTokens(spec)
+                ? "higher is better; this is token accuracy, which counts no whole answers"
+                : all.legend()),
+        "round",
+        heads);
     scored.forEach(
         record ->
             out.printf(
@@ -300,7 +323,7 @@ final class JobTexts {
     out.printf(
         "%n%-24s %9s %9s%s%s%n",
         "model of round " + shown.round(),
-        "examples",
+        ScoreWords.unit(spec),
         "loss",
         heads,
         intervals(all, "accuracy 95% CI", "AUC 95% CI"));
@@ -326,7 +349,7 @@ final class JobTexts {
                 ? "the test data"
                 : ScoredSites.of(job, shown.heldOut()).count())
             + ": "
-            + all.sentence());
+            + ScoreWords.sentence(spec, all));
   }
 
   /** The cells of those intervals that the scores of all sites have. */

@@ -13,6 +13,7 @@ import io.tributary.common.time.Durations;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.views.JobViews;
+import io.tributary.coordinator.job.AnswerShares;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.DataCoverage;
 import io.tributary.coordinator.job.JobStatus;
@@ -104,7 +105,11 @@ final class JobWatch {
           .filter(round -> Objects.equals(round.modelDigest(), job.modelDigest()))
           .reduce((earlier, later) -> later)
           .map(RoundRecord::heldOut)
-          .ifPresent(kept -> ending.scores(spec, before, kept.loss(), kept.scores()));
+          .ifPresent(
+              kept -> {
+                ending.scores(spec, before, kept.loss(), kept.scores());
+                AnswerShares.of(kept).map(AnswerShares::remark).ifPresent(ending::remark);
+              });
       Optional.ofNullable(job.missingSites())
           .filter(sites -> !sites.isEmpty())
           .ifPresent(

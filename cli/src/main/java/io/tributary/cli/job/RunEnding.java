@@ -3,10 +3,12 @@ package io.tributary.cli.job;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
+import io.tributary.common.job.internal.ScoreWords;
 import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.internal.views.ScoredSites;
 import io.tributary.coordinator.internal.views.ShownLoss;
+import io.tributary.coordinator.job.AnswerShares;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.PrivateResults;
 import io.tributary.coordinator.job.RoundRecord;
@@ -52,7 +54,7 @@ public final class RunEnding {
                       : loss(job, before) + " before, " + loss(job, after) + " after"));
     }
     if (scores != null) {
-      result(data + ": " + scores.sentence());
+      result(data + ": " + ScoreWords.sentence(job, scores));
     }
   }
 
@@ -69,7 +71,10 @@ public final class RunEnding {
         "external validation at %s: %s"
             .formatted(
                 ScoredSites.of(validation.job(), all).names(),
-                scored(job, all.exampleCount(), all.loss(), all.scores())));
+                scored(job, all.exampleCount(), all.loss(), all.scores())
+                    + AnswerShares.of(all)
+                        .map(shares -> "; answer accuracy " + shares.pooled())
+                        .orElse("")));
     for (RoundRecord.SiteLoss site : all.sites()) {
       if (site.loss() == null) {
         warning(site.site() + " did not validate: " + site.reason());
@@ -77,17 +82,24 @@ public final class RunEnding {
         result(
             "  %s: %s"
                 .formatted(
-                    site.site(), scored(job, site.exampleCount(), site.loss(), site.scores())));
+                    site.site(),
+                    scored(job, site.exampleCount(), site.loss(), site.scores())
+                        + AnswerShares.after("; ", site.rightAnswers())));
       }
     }
+    AnswerShares.of(all).ifPresent(shares -> shares.warnings().forEach(this::warning));
     if (job.protectsRecords()) {
       result("  " + PrivateResults.remark(job, record));
     }
   }
 
   private static String scored(JobSpec job, long examples, double loss, @Nullable Scores scores) {
-    return "%d examples, loss %s%s"
-        .formatted(examples, loss(job, loss), scores == null ? "" : "; " + scores.sentence());
+    return "%d %s, loss %s%s"
+        .formatted(
+            examples,
+            ScoreWords.unit(job),
+            loss(job, loss),
+            scores == null ? "" : "; " + ScoreWords.sentence(job, scores));
   }
 
   private static String loss(JobSpec job, double loss) {

@@ -10,11 +10,12 @@ import io.tributary.common.base.JobMethod;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.Objective;
 import io.tributary.common.job.Scores;
+import io.tributary.common.job.internal.ScoreWords;
 import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.model.TuningRules;
 import io.tributary.coordinator.internal.views.ShownLoss;
+import io.tributary.coordinator.job.AnswerShares;
 import io.tributary.simulation.run.RunListener;
 import io.tributary.simulation.run.RunOutcome;
 import io.tributary.simulation.run.Workers;
@@ -76,10 +77,9 @@ final class RunPrinter implements RunListener {
     JobMethod.name(job).ifPresent(name -> out.println("The method is " + name + "."));
     display =
         new SimulationDisplay(
-            out,
-            job.rounds() * share(options),
-            options.data().unit(),
-            job.countsRightTokens() ? Objective.CLASSIFICATION : job.objective());
+            out, job.rounds() * share(options), options.data().unit(), job.objective());
+    display.tokenAccuracy(
+        job.countsRightTokens() || (ScoreWords.countsTokens(job) && job.evaluatesOnTest()));
     display.onTest(job.evaluatesOnTest());
     display.noisyLoss(ShownLoss.isNoisy(job));
     if (job.finetunesOnImages()
@@ -126,10 +126,11 @@ final class RunPrinter implements RunListener {
       ending.result(
           String.format(
               Locale.ROOT,
-              "%s: loss %.4f%s",
+              "%s: loss %.4f%s%s",
               test,
               outcome.test().loss(),
-              scores == null ? "" : "; " + scores.sentence()));
+              AnswerShares.after("; ", outcome.test().rightAnswers()),
+              scores == null ? "" : "; " + ScoreWords.sentence(job, scores)));
     }
     if (outcome.externalValidation() != null) {
       ending.externalValidation(job, outcome.externalValidation());

@@ -7,6 +7,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.Scores;
 import io.tributary.common.time.Durations;
+import io.tributary.coordinator.job.AnswerShares;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.simulation.virtual.Deal;
 import io.tributary.simulation.virtual.RoundLine;
@@ -38,6 +39,7 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
   private final SolveProgress solve = new SolveProgress();
   private boolean onTest;
   private boolean noisyLoss;
+  private boolean tokenAccuracy;
   private boolean resumed;
   private volatile boolean encodesOnce;
   private volatile int sites;
@@ -62,6 +64,10 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
   /** Says whether the job is judged on test data. */
   public void onTest(boolean judged) {
     onTest = judged;
+  }
+
+  void tokenAccuracy(boolean counted) {
+    tokenAccuracy = counted;
   }
 
   void noisyLoss(boolean noisy) {
@@ -117,7 +123,7 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
           "\"majority\" is the accuracy of always answering the commonest class, and \"balanced\" the mean recall of the classes.");
     }
     say(
-        COLUMNS + (noisyLoss ? "" : Scores.heads(objective)),
+        COLUMNS + (noisyLoss ? "" : tokenAccuracy ? " token accuracy" : Scores.heads(objective)),
         "round",
         "outcome",
         "used/selected",
@@ -155,7 +161,9 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
         say("The rounds above are from an earlier call, which resumes here.");
       }
       out.println(
-          row(isClamped(line.heldOutLoss()) ? Kinds.with(line, "held-out-loss", null) : line));
+          row(
+              isClamped(line.heldOutLoss()) ? Kinds.with(line, "held-out-loss", null) : line,
+              tokenAccuracy));
     }
   }
 
@@ -199,7 +207,7 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
     return Activity.working("training: step " + done + " of " + allSteps + left);
   }
 
-  static String row(RoundLine line) {
+  static String row(RoundLine line, boolean tokenAccuracy) {
     return String.format(
             Locale.ROOT,
             COLUMNS,
@@ -210,7 +218,11 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
             line.late(),
             number("%.4f", line.heldOutLoss()),
             number("%.2f", line.wallSeconds()))
-        + Scores.cells(line.scores());
+        + (tokenAccuracy
+            ? " %14s"
+                .formatted(number("%.3f", line.scores() == null ? null : line.scores().accuracy()))
+            : Scores.cells(line.scores()))
+        + AnswerShares.after("  ", line.rightAnswers());
   }
 
   private static String number(String format, Double value) {

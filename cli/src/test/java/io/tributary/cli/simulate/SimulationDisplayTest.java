@@ -11,7 +11,8 @@ import org.junit.jupiter.api.Test;
 
 class SimulationDisplayTest {
   private static final RoundLine LINE =
-      new RoundLine(3, 1, "committed", 9, 7, 1, 1, 0, 1.75, 100, 4.5, 2.5, 4.0, "digest", null);
+      new RoundLine(
+          3, 1, "committed", 9, 7, 1, 1, 0, 1.75, 100, 4.5, 2.5, 4.0, "digest", null, null);
 
   @Test
   void eachRoundIsALineAsItComes() {
@@ -22,8 +23,9 @@ class SimulationDisplayTest {
     assertThat(out.toString()).contains("9 virtual sites with 1,000 to 20,000 bytes");
     display.round(LINE);
     assertThat(out.toString().strip().lines().reduce("", (a, b) -> b))
-        .isEqualTo(SimulationDisplay.row(LINE));
-    assertThat(SimulationDisplay.row(LINE)).matches(" +3  committed +7/9 +1 +1 +1\\.7500 +2\\.50");
+        .isEqualTo(SimulationDisplay.row(LINE, false));
+    assertThat(SimulationDisplay.row(LINE, false))
+        .matches(" +3  committed +7/9 +1 +1 +1\\.7500 +2\\.50");
   }
 
   @Test
@@ -53,8 +55,8 @@ class SimulationDisplayTest {
   @Test
   void aRoundWithoutMeasurementsShowsHyphens() {
     RoundLine bare =
-        new RoundLine(1, 2, "aborted", 9, 0, 9, 0, 0, null, 0, 4.5, null, null, null, null);
-    assertThat(SimulationDisplay.row(bare)).matches(" +1  aborted +0/9 +9 +0 +- +-");
+        new RoundLine(1, 2, "aborted", 9, 0, 9, 0, 0, null, 0, 4.5, null, null, null, null, null);
+    assertThat(SimulationDisplay.row(bare, false)).matches(" +1  aborted +0/9 +9 +0 +- +-");
   }
 
   @Test
@@ -65,7 +67,7 @@ class SimulationDisplayTest {
     display.started(2, 10, 10, 80);
     for (String outcome : List.of("initial", "committed", "aborted", "committed")) {
       display.round(
-          new RoundLine(1, 1, outcome, 2, 2, 0, 0, 0, null, 0, 0, null, null, null, null));
+          new RoundLine(1, 1, outcome, 2, 2, 0, 0, 0, null, 0, 0, null, null, null, null, null));
     }
     display.stepDone();
     assertThat(display.get().toString()).contains("step 161 of 400");
@@ -82,7 +84,8 @@ class SimulationDisplayTest {
       display.noisyLoss(noisy);
       display.started(2, 10, 10, 1);
       display.round(
-          new RoundLine(1, 1, "committed", 2, 2, 0, 0, 0, 0.0, 9, 4.5, 2.5, 4.0, "digest", null));
+          new RoundLine(
+              1, 1, "committed", 2, 2, 0, 0, 0, 0.0, 9, 4.5, 2.5, 4.0, "digest", null, null));
       assertThat(out.toString()).containsPattern((noisy ? " -" : "0.0000") + " +2.50");
     }
   }

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -75,14 +76,45 @@ public record ModelComparison(
   }
 
   private List<Sheet.Section> tablesAndProse(String title) {
-    return onTest == null
-        ? List.of(table(title, models()), prose())
-        : List.of(
-            table(title, models()),
-            onTest.table(
-                "On the %d %s of the test set".formatted(onTest.records, onTest.unit),
-                onTest.models()),
-            prose());
+    List<Sheet.Section> sections = new ArrayList<>(List.of(table(title, models())));
+    answersBySite().ifPresent(sections::add);
+    if (onTest != null) {
+      sections.add(
+          onTest.table(
+              "On the %d %s of the test set".formatted(onTest.records, onTest.unit),
+              onTest.models()));
+    }
+    sections.add(prose());
+    return sections;
+  }
+
+  private Optional<Sheet.Table> answersBySite() {
+    List<List<Object>> rows = new ArrayList<>();
+    onOwnRecords.forEach(
+        (site, model) -> {
+          Estimate own = model.scores().get(Metric.ANSWER_ACCURACY);
+          Difference gain = model.differences().get(Metric.ANSWER_ACCURACY);
+          if (own != null && gain != null) {
+            rows.add(
+                List.of(
+                    site,
+                    model.records(),
+                    figure(own.value() + gain.estimate().value()),
+                    figure(own.value()),
+                    model.verdict(gain)));
+          }
+        });
+    return rows.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            new Sheet.Table(
+                "Answer accuracy on each site's own records",
+                List.of("site", unit, "federated", "alone", "federated is"),
+                rows));
+  }
+
+  private static Sheet.Figure figure(double score) {
+    return new Sheet.Figure(score, String.format(Locale.ROOT, "%.4f", score));
   }
 
   /** The same for a report, with a plot of each score's differences. */
@@ -128,8 +160,7 @@ public record ModelComparison(
                         metric.toString(),
                         score == null
                             ? model.scores().isEmpty() ? "diverged" : "too few cases"
-                            : new Sheet.Figure(
-                                score.value(), String.format(Locale.ROOT, "%.4f", score.value()))));
+                            : figure(score.value())));
             row.addAll(
                 difference == null
                     ? List.of("", "", "")

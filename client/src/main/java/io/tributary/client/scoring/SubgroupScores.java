@@ -143,6 +143,11 @@ final class SubgroupScores {
                         score(group, metric)
                             .map(score -> new Estimate(score.value(), null).text())
                             .orElse("-")));
+    if (whole.canCompare(Metric.ANSWER_ACCURACY)) {
+      columns.put(
+          Metric.ANSWER_ACCURACY.toString(),
+          group -> shown(score(group, Metric.ANSWER_ACCURACY).map(Estimate::value)));
+    }
     if (ranked) {
       columns.put("slope", group -> shown(group.calibration().map(Calibration::slope)));
     }

@@ -279,7 +279,7 @@ public final class TestScores {
         (metric, score) ->
             rows.add(
                 Sheet.row(
-                    metric,
+                    metric == Metric.ACCURACY && types.isEmpty() ? "token accuracy" : metric,
                     score.text(),
                     Optional.ofNullable(baseScores.get(metric)).map(Estimate::text).orElse("-"))));
     int columns = base == null ? 2 : 3;
@@ -404,8 +404,16 @@ public final class TestScores {
               "RMSE and MAE are in the label's unit. Always answering this data's mean has an RMSE of %s."
                   .formatted(new Estimate(rmseOfMean(), null).text()));
       default ->
-          lines.add("Loss and accuracy are means over " + predictions() + " predicted tokens.");
+          lines.add(
+              "Loss and token accuracy are means over " + predictions() + " predicted tokens.");
     }
+    model
+        .rightAnswers()
+        .ifPresent(
+            answers ->
+                lines.add(
+                    "Answer accuracy counts the %s of %s answers in which every token is the likeliest. Prose can be right in other words, so judge it by the loss."
+                        .formatted(answers.right(), answers.total())));
     List<String> absent = absentClasses();
     if (!absent.isEmpty()) {
       lines.add(

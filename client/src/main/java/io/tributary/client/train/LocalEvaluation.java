@@ -2,6 +2,7 @@ package io.tributary.client.train;
 
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.Statistics;
+import io.tributary.common.scores.RightAnswers;
 
 /**
  * An evaluation of a model on held-out text.
@@ -11,9 +12,20 @@ import io.tributary.common.job.Statistics;
  * @param exampleCount how many they are
  * @param answers from which accuracy and its likes follow
  * @param statistics of a job that asks for them; else null
+ * @param rightAnswers of a language model on conversations; else null
  */
 public record LocalEvaluation(
-    double lossTotal, long exampleCount, AnswerSums answers, Statistics statistics) {
+    double lossTotal,
+    long exampleCount,
+    AnswerSums answers,
+    Statistics statistics,
+    RightAnswers rightAnswers) {
+  /** Without whole answers. */
+  public LocalEvaluation(
+      double lossTotal, long exampleCount, AnswerSums answers, Statistics statistics) {
+    this(lossTotal, exampleCount, answers, statistics, null);
+  }
+
   /** Of a model. */
   public LocalEvaluation(double lossTotal, long exampleCount, AnswerSums answers) {
     this(lossTotal, exampleCount, answers, null);

@@ -457,7 +457,9 @@ public final class ModelTrainer implements LocalTrainer {
         evaluation.targetCount(),
         job.countsRightTokens()
             ? new AnswerSums(List.of(evaluation.rightCount()), List.of())
-            : evaluation.answers());
+            : evaluation.answers(),
+        null,
+        evaluation.rightAnswers());
   }
 
   private Evaluation evaluated(JobSpec job, float[] weights, TaskControl control, boolean counts) {

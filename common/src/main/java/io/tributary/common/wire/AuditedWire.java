@@ -147,6 +147,7 @@ public record AuditedWire(Audit audit, SiteName site, boolean atSite, WireListen
             "metrics",
             (report.getStatisticsJson().isEmpty() ? "held-out-loss" : "statistics")
                 + (report.getAnswerCountsCount() + report.getAnswerSumsCount() > 0
+                        || report.getWholeAnswers() != 0
                     ? " scores"
                     : ""));
         return "sent-evaluation";

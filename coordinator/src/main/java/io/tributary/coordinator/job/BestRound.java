@@ -201,7 +201,13 @@ public final class BestRound {
     if (!completed || best == null) {
       return null;
     }
-    return Stream.of(earlierBest(), notConverged().map(why -> WARNING + why).orElse(null))
+    return Stream.of(
+            kept(true)
+                .flatMap(record -> AnswerShares.of(record.heldOut()))
+                .map(AnswerShares::remark)
+                .orElse(null),
+            earlierBest(),
+            notConverged().map(why -> WARNING + why).orElse(null))
         .filter(Objects::nonNull)
         .reduce((one, other) -> one + "\n" + other)
         .orElse(null);

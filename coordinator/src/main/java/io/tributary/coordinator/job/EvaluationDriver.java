@@ -1,7 +1,9 @@
 package io.tributary.coordinator.job;
 
 import io.tributary.common.job.AnswerSums;
+import io.tributary.common.job.Objective;
 import io.tributary.common.job.Statistics;
+import io.tributary.common.scores.RightAnswers;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.ProtocolException;
 import io.tributary.common.wire.TaskId;
@@ -127,7 +129,8 @@ final class EvaluationDriver extends Phase {
               Statistics.read(report.getStatisticsJson().toByteArray(), context.spec()),
               report.hasPrivacy() && context.spec().protectsRecords()
                   ? privacy(report.getPrivacy())
-                  : null);
+                  : null,
+              rightAnswers(report));
       loss.answers().requirePossible(context.spec(), loss.exampleCount());
       classes.reported(site, report);
       event = new EvaluationEvent.Reported(context.now(), site, loss);
@@ -135,6 +138,15 @@ final class EvaluationDriver extends Phase {
       event = new EvaluationEvent.ReportRefused(context.now(), site, e.getMessage());
     }
     handle(event);
+  }
+
+  /** A private job records no exact count, whatever a site sends. */
+  private RightAnswers rightAnswers(EvaluationReport report) {
+    return report.getWholeAnswers() == 0
+            || context.spec().objective() != Objective.LANGUAGE_MODEL
+            || context.spec().protectsRecords()
+        ? null
+        : new RightAnswers(report.getRightAnswers(), report.getWholeAnswers());
   }
 
   private static AnswerSums answers(EvaluationReport report) {

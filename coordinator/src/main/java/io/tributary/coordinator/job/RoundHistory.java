@@ -9,8 +9,10 @@ import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.Statistics;
+import io.tributary.common.job.internal.ScoreWords;
 import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.model.KebabCase;
+import io.tributary.common.scores.RightAnswers;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.Json;
 import io.tributary.common.tags.ThresholdCounts;
@@ -205,7 +207,11 @@ final class RoundHistory {
     context.crash().reached(CrashMoment.ROUND_RECORDED);
     context.journal().accept(record);
     if (heldOut != null && heldOut.scores() != null) {
-      LOG.info("job={} round={} {}", context.runId(), round, heldOut.scores().sentence());
+      LOG.info(
+          "job={} round={} {}",
+          context.runId(),
+          round,
+          ScoreWords.sentence(context.spec(), heldOut.scores()));
     }
   }
 
@@ -284,10 +290,12 @@ final class RoundHistory {
       Double loss = null;
       Long exampleCount = null;
       Scores scores = null;
+      RightAnswers right = null;
       if (state instanceof SiteState.Reported reported) { // in the order of names: fixed sums
         reports.add(reported.loss());
         loss = reported.loss().loss();
         exampleCount = reported.loss().exampleCount();
+        right = reported.loss().rightAnswers();
         scores = reported.loss().answers().scores(context.spec(), exampleCount, threshold);
         if (scores != null) {
           answered += exampleCount;
@@ -297,7 +305,13 @@ final class RoundHistory {
       }
       sites.add(
           new RoundRecord.SiteLoss(
-              entry.getKey().value(), state.label(), reason(state), loss, exampleCount, scores));
+              entry.getKey().value(),
+              state.label(),
+              reason(state),
+              loss,
+              exampleCount,
+              scores,
+              right));
     }
     HeldOutLoss.Sum loss = HeldOutLoss.union(reports);
     long asked = // a report that failed a check is no answer: else one liar's could stand for all
@@ -328,6 +342,13 @@ final class RoundHistory {
             .reduce(Statistics::plus)
             .orElse(null),
         PrivateResults.of(context.spec(), reports, stated),
-        stated ? classes.unscored(answers) : null);
+        stated ? classes.unscored(answers) : null,
+        stated
+            ? reports.stream()
+                .map(HeldOutLoss::rightAnswers)
+                .filter(Objects::nonNull)
+                .reduce(RightAnswers::plus)
+                .orElse(null)
+            : null);
   }
 }

@@ -6,6 +6,7 @@ import io.tributary.common.job.Scores;
 import io.tributary.common.job.Statistics;
 import io.tributary.common.job.TaskJobs;
 import io.tributary.common.scores.Interval;
+import io.tributary.common.scores.RightAnswers;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -213,6 +214,7 @@ public record RoundRecord(
    * @param privacy of a private job; absent if a site of an older release has reported
    * @param unscoredClasses those that no scored example has, written as {@code untrainedClasses}
    *     are; absent if there are none
+   * @param rightAnswers of conversations, at the sites that counted them; absent without a loss
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record HeldOut(
@@ -224,7 +226,32 @@ public record RoundRecord(
       Scores scores,
       Statistics statistics,
       Privacy privacy,
-      String unscoredClasses) {
+      String unscoredClasses,
+      RightAnswers rightAnswers) {
+    /** Without whole answers. */
+    public HeldOut(
+        Double loss,
+        double lossTotal,
+        long exampleCount,
+        String reason,
+        List<SiteLoss> sites,
+        Scores scores,
+        Statistics statistics,
+        Privacy privacy,
+        String unscoredClasses) {
+      this(
+          loss,
+          lossTotal,
+          exampleCount,
+          reason,
+          sites,
+          scores,
+          statistics,
+          privacy,
+          unscoredClasses,
+          null);
+    }
+
     /** For a job without privacy. */
     public HeldOut(
         Double loss,
@@ -319,6 +346,7 @@ public record RoundRecord(
    * @param loss on its own held-out part, as it said but at most 10^30
    * @param exampleCount of its own held-out part, as it said
    * @param scores of that part, as it said
+   * @param rightAnswers of that part's conversations, if it has said
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record SiteLoss(
@@ -327,7 +355,14 @@ public record RoundRecord(
       String reason,
       @JsonAlias("natsPerByte") Double loss,
       @JsonAlias("byteCount") Long exampleCount,
-      Scores scores) {
+      Scores scores,
+      RightAnswers rightAnswers) {
+    /** Without whole answers. */
+    public SiteLoss(
+        String site, String state, String reason, Double loss, Long exampleCount, Scores scores) {
+      this(site, state, reason, loss, exampleCount, scores, null);
+    }
+
     /** A loss alone. */
     public SiteLoss(String site, String state, String reason, Double loss, Long exampleCount) {
       this(site, state, reason, loss, exampleCount, null);

@@ -6,6 +6,7 @@ import io.tributary.common.config.Checks;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Statistics;
+import io.tributary.common.scores.RightAnswers;
 import java.util.List;
 
 /**
@@ -18,13 +19,15 @@ import java.util.List;
  * @param answers what the model answered, if the site has said
  * @param statistics of a job that asks for them; else null
  * @param privacy of a private job, unless the site is older; else null
+ * @param rightAnswers of conversations, if the site has said; else null
  */
 public record HeldOutLoss(
     double lossTotal,
     long exampleCount,
     AnswerSums answers,
     Statistics statistics,
-    Privacy privacy) {
+    Privacy privacy,
+    RightAnswers rightAnswers) {
   /** What the protocol's {@code PrivateReport} says. */
   public record Privacy(
       boolean persons, double scoreTotal, double scoreNoise, List<Double> renyiCosts) {
@@ -54,13 +57,17 @@ public record HeldOutLoss(
       throw new IllegalArgumentException("loss_total is " + lossTotal + ": it must be at least 0");
     }
 
+    if (rightAnswers != null && rightAnswers.total() > exampleCount) {
+      throw new IllegalArgumentException(
+          "whole_answers is " + rightAnswers.total() + ": it must be at most example_count");
+    }
     lossTotal = Math.min(lossTotal, MAX_LOSS * exampleCount);
   }
 
   /** For a job without privacy. */
   public HeldOutLoss(
       double lossTotal, long exampleCount, AnswerSums answers, Statistics statistics) {
-    this(lossTotal, exampleCount, answers, statistics, null);
+    this(lossTotal, exampleCount, answers, statistics, null, null);
   }
 
   /** A loss alone. */

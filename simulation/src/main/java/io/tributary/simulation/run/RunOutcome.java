@@ -5,14 +5,17 @@ import io.tributary.common.analysis.report.AnalysisReport;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.history.ModelHistory;
 import io.tributary.common.job.Scores;
+import io.tributary.common.job.internal.ScoreWords;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.page.ReportOrigin;
 import io.tributary.common.page.Sheet;
+import io.tributary.common.scores.RightAnswers;
 import io.tributary.common.store.Json;
 import io.tributary.common.tls.CertificateFiles;
 import io.tributary.common.tls.TlsMaterial;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.internal.reports.JobReport;
+import io.tributary.coordinator.job.AnswerShares;
 import io.tributary.coordinator.store.HomeLedger;
 import io.tributary.simulation.custom.CentralScores;
 import io.tributary.simulation.virtual.SimulationOptions;
@@ -48,7 +51,8 @@ public record RunOutcome(
     @Nullable ModelComparison comparison,
     @Nullable JobDetails externalValidation) {
   /** How the finished model does on the test set. */
-  public record OnTest(@Nullable Double loss, @Nullable Scores scores) {}
+  public record OnTest(
+      @Nullable Double loss, @Nullable Scores scores, @Nullable RightAnswers rightAnswers) {}
 
   /** The fields of {@code --output json}, and of a study's {@code result.json}. */
   public Map<String, Object> fields() {
@@ -67,6 +71,9 @@ public record RunOutcome(
     if (test != null) {
       json.put("testLoss", test.loss());
       json.put("testScores", test.scores());
+      if (test.rightAnswers() != null) {
+        json.put("testRightAnswers", test.rightAnswers());
+      }
     }
     if (options.job().analysis() != null) {
       json.put("defaultPolicyRefusals", refusals);
@@ -139,7 +146,10 @@ public record RunOutcome(
                   "loss",
                   test.loss(),
                   "scores",
-                  test.scores() == null ? null : test.scores().sentence())));
+                  test.scores() == null
+                      ? null
+                      : ScoreWords.sentence(options.job(), test.scores())
+                          + AnswerShares.after("; ", test.rightAnswers()))));
     }
     return HomeLedger.read(
             home,

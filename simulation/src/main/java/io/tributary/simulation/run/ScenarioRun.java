@@ -313,13 +313,13 @@ public final class ScenarioRun {
         CoordinatorHome.job(out.resolve("coordinator"), stated.name()).modelDirectory();
     RunOutcome.OnTest onTest = null;
     if (result.isCompleted() && options.job().evaluatesOnTest()) {
-      onTest = new RunOutcome.OnTest(result.finalLoss(), result.scores());
+      onTest = new RunOutcome.OnTest(result.finalLoss(), result.scores(), result.rightAnswers());
     } else if (result.isCompleted() && test != null) {
       onTest = onTest(options.job(), model, test, options.workers());
     } else if (result.isCompleted() && ofTrees != null) {
       TreesTestSet.Result tested =
           ofTrees.evaluate(AnalysisState.in(model).flatMap(AnalysisState::model).orElseThrow());
-      onTest = new RunOutcome.OnTest(tested.loss(), tested.scores());
+      onTest = new RunOutcome.OnTest(tested.loss(), tested.scores(), null);
     }
     return new RunOutcome(
         options,
@@ -347,7 +347,7 @@ public final class ScenarioRun {
               weights,
               Histories.of(model).threshold(),
               listener.scoring().of("--test"));
-      return new RunOutcome.OnTest(tested.loss(), tested.scores());
+      return new RunOutcome.OnTest(tested.loss(), tested.scores(), tested.rightAnswers());
     }
   }
 }

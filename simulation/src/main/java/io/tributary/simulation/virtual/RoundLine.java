@@ -3,6 +3,7 @@ package io.tributary.simulation.virtual;
 import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.job.Scores;
+import io.tributary.common.scores.RightAnswers;
 import io.tributary.coordinator.job.RoundRecord;
 
 /**
@@ -24,6 +25,7 @@ import io.tributary.coordinator.job.RoundRecord;
  * @param trainingSeconds inside trainers, over all workers, since the line before; likewise
  * @param modelDigest of the published model; absent if it was aborted
  * @param scores over all sites; absent if the model has none
+ * @param rightAnswers of conversations; it has no column
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record RoundLine(
@@ -41,7 +43,8 @@ public record RoundLine(
     Double wallSeconds,
     Double trainingSeconds,
     String modelDigest,
-    Scores scores) {
+    Scores scores,
+    RightAnswers rightAnswers) {
 
   static RoundLine of(RoundRecord record, Double wallSeconds, Double trainingSeconds) {
     RoundRecord.HeldOut heldOut = record.heldOut();
@@ -60,7 +63,8 @@ public record RoundLine(
         wallSeconds,
         trainingSeconds,
         record.modelDigest(),
-        heldOut == null ? null : heldOut.scores());
+        heldOut == null ? null : heldOut.scores(),
+        heldOut == null ? null : heldOut.rightAnswers());
   }
 
   private static int count(RoundRecord record, String state) {

@@ -33,7 +33,7 @@ final class RoundTables {
   private static final List<String> COLUMNS =
       Arrays.stream(RoundLine.class.getRecordComponents())
           .map(RecordComponent::getName)
-          .filter(name -> !name.equals("scores"))
+          .filter(name -> !name.equals("scores") && !name.equals("rightAnswers"))
           .toList();
   private static final List<String> SCORES =
       List.of("accuracy", "majorityAccuracy", "balancedAccuracy", "macroF1", "auc", "rmse", "r2");

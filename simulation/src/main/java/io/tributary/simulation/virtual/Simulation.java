@@ -460,6 +460,7 @@ public final class Simulation {
         options.out().toAbsolutePath().normalize().toString(),
         lines,
         last == null ? null : last.heldOut().scores(),
+        last == null ? null : last.heldOut().rightAnswers(),
         DataCoverage.appended(best.remark(completed), completed ? notes() : List.of()));
   }
 

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.ShownState;
+import io.tributary.common.scores.RightAnswers;
 import java.util.List;
 
 /**
@@ -32,6 +33,7 @@ import java.util.List;
  * @param out the directory with everything
  * @param lines every attempt
  * @param scores of the finished model; absent if it has none
+ * @param rightAnswers of the model that is kept, on conversations
  * @param remark which round was best; absent if the last one was
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -58,6 +60,7 @@ public record SimulationResult(
     String out,
     @com.fasterxml.jackson.annotation.JsonIgnore List<RoundLine> lines,
     Scores scores,
+    RightAnswers rightAnswers,
     String remark) {
   /** Copies the lines. */
   public SimulationResult {

@@ -115,7 +115,16 @@ public record TestSet(ScoringSet records, Path path) {
       scores = asEvaluated(scores, byRecord.at(threshold), job.data().classes());
     }
     return new RoundRecord.HeldOut(
-        loss / targets, loss, targets, "on the test data", List.of(), scores, null);
+        loss / targets,
+        loss,
+        targets,
+        "on the test data",
+        List.of(),
+        scores,
+        null,
+        null,
+        null,
+        parts.get(0).rightAnswers());
   }
 
   /** Takes the scores that {@code evaluate} computes from single records. */

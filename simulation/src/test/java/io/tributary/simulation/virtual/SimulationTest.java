@@ -118,7 +118,8 @@ class SimulationTest {
         null,
         null,
         line.modelDigest(),
-        line.scores());
+        line.scores(),
+        line.rightAnswers());
   }
 
   @Test

@@ -83,5 +83,10 @@ public final class ChatExample {
       batch.setInput(sequence, i, tokens[i]);
       batch.setTarget(sequence, i, targets.get(i + 1) ? tokens[i + 1] : TokenBatch.NO_TARGET);
     }
+    // Nobody knows whether the rest of an answer that is cut off would be right.
+    boolean endsInAnswer = cut && tokens.length > batch.length();
+    int last = tokens.length - 1;
+    batch.setAnswersEnd(
+        sequence, endsInAnswer ? targets.previousClearBit(last) : Math.max(0, last));
   }
 }

@@ -34,6 +34,7 @@ public final class TokenBatch {
   private final int[] targets;
   private final byte[] types;
   private final boolean[] continued;
+  private final int[] answersEnd; // by sequence
   private TagSet tags;
   private ClassWeights classWeights = ClassWeights.NONE;
   private final float[][] values; // by sequence
@@ -69,6 +70,7 @@ public final class TokenBatch {
     this.images = new BatchImage[sequences];
     this.documents = new Document[sequences];
     this.continued = new boolean[sequences];
+    this.answersEnd = new int[sequences];
     clear();
   }
 
@@ -114,6 +116,7 @@ public final class TokenBatch {
     Arrays.fill(documents, null);
     holdsLogitGradients = false;
     Arrays.fill(continued, false);
+    Arrays.fill(answersEnd, 0);
   }
 
   /**
@@ -131,6 +134,7 @@ public final class TokenBatch {
     int row = sequence * length;
     Arrays.fill(inputs, row, row + length, 0);
     Arrays.fill(present, row, row + length, false);
+    answersEnd[sequence] = 0;
     for (int slot = row; slot < targets.length; slot += inputs.length) {
       Arrays.fill(targets, slot, slot + length, NO_TARGET);
     }
@@ -160,6 +164,7 @@ public final class TokenBatch {
     values[sequence] = one.values[0];
     images[sequence] = one.images[0];
     documents[sequence] = one.documents[0];
+    answersEnd[sequence] = one.answersEnd[0];
     setTagged(sequence, one.tags, one.continued[0]);
   }
 
@@ -245,6 +250,16 @@ public final class TokenBatch {
   /** Sets the token that is to be predicted at a position, or {@link #NO_TARGET}. */
   public void setTarget(int sequence, int position, int token) {
     targets[sequence * length + position] = token;
+  }
+
+  /** Says that each run of targets before this position is one whole answer of a conversation. */
+  public void setAnswersEnd(int sequence, int position) {
+    answersEnd[sequence] = position;
+  }
+
+  /** The position before which a sequence has its whole answers; 0 unless it is a conversation. */
+  public int answersEnd(int sequence) {
+    return answersEnd[sequence];
   }
 
   /** Sets a classifier's answer, or {@link #NO_TARGET}. */

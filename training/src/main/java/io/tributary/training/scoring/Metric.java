@@ -7,6 +7,7 @@ import java.util.List;
 public enum Metric {
   LOSS("loss", "loss"),
   PERPLEXITY("perplexity", "perplexity"),
+  ANSWER_ACCURACY("answerAccuracy", "answer accuracy"),
   ACCURACY("accuracy", "accuracy"),
   BALANCED_ACCURACY("balancedAccuracy", "balanced accuracy"),
   F1("f1", "F1"),

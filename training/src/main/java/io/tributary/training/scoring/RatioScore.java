@@ -1,6 +1,7 @@
 package io.tributary.training.scoring;
 
 import io.tributary.common.scores.Interval;
+import io.tributary.common.scores.RightAnswers;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +22,14 @@ final class RatioScore {
   private final double[] numerators;
   private final double[] denominators;
 
-  RatioScore(Metric metric, List<List<ScoredExample>> records) {
+  RatioScore(Metric metric, List<List<ScoredExample>> all) {
+    // A resample of records without a whole answer would have no share.
+    List<List<ScoredExample>> records =
+        metric == Metric.ANSWER_ACCURACY
+            ? all.stream()
+                .filter(record -> record.stream().anyMatch(each -> each.answers() != null))
+                .toList()
+            : all;
     this.metric = metric;
     numerators = new double[records.size()];
     denominators = new double[records.size()];
@@ -33,6 +41,14 @@ final class RatioScore {
   }
 
   private void add(int record, ScoredExample example) {
+    if (metric == Metric.ANSWER_ACCURACY) {
+      RightAnswers answers = example.answers();
+      if (answers != null) {
+        numerators[record] += (double) answers.right();
+        denominators[record] += (double) answers.total();
+      }
+      return;
+    }
     if (metric == Metric.F1 && example instanceof ScoredExample.Found found) {
       for (ScoredExample.Count count : found.counts()) {
         numerators[record] += 2.0 * count.both();
@@ -73,7 +89,8 @@ final class RatioScore {
 
   /** A share of independent answers gets Wilson's interval, which also holds near 0 and 1. */
   Estimate estimate() {
-    if (metric == Metric.ACCURACY && Arrays.stream(denominators).allMatch(count -> count == 1)) {
+    if ((metric == Metric.ACCURACY || metric == Metric.ANSWER_ACCURACY)
+        && Arrays.stream(denominators).allMatch(count -> count == 1)) {
       double share = Arrays.stream(numerators).sum() / numerators.length;
       return new Estimate(share, Interval.wilson(share, numerators.length));
     }

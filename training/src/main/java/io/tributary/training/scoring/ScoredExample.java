@@ -2,11 +2,13 @@ package io.tributary.training.scoring;
 
 import io.tributary.common.scores.ClassCounts;
 import io.tributary.common.scores.Ranking;
+import io.tributary.common.scores.RightAnswers;
 import io.tributary.common.tags.MatchCounter;
 import io.tributary.common.tags.ThresholdCounts;
 import java.util.BitSet;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** What a model answered to one row, text or window, beside the right answer. */
 public sealed interface ScoredExample {
@@ -20,6 +22,11 @@ public sealed interface ScoredExample {
 
   /** How many of them are right. */
   long right();
+
+  /** Its whole answers, if it is a conversation that has any. */
+  default @Nullable RightAnswers answers() {
+    return null;
+  }
 
   /** Whether it has a probability for each class or label. The methods below need that. */
   default boolean isRanked() {
@@ -48,8 +55,13 @@ public sealed interface ScoredExample {
     throw new UnsupportedOperationException();
   }
 
-  /** The tokens that a language model predicted. */
-  record Tokens(double loss, long targets, long right) implements ScoredExample {}
+  /** The tokens that a language model predicted, and the whole answers among them. */
+  record Tokens(double loss, long targets, long right, @Nullable RightAnswers answers)
+      implements ScoredExample {
+    public Tokens(double loss, long targets, long right) {
+      this(loss, targets, right, null);
+    }
+  }
 
   /** A class. The probabilities are empty if there are too many classes for an AUC. */
   @SuppressWarnings("ArrayRecordComponent") // never compared

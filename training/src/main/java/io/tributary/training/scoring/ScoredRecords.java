@@ -5,6 +5,7 @@ import io.tributary.common.scores.ClassCounts;
 import io.tributary.common.scores.Interval;
 import io.tributary.common.scores.Ranking;
 import io.tributary.common.scores.RareClass;
+import io.tributary.common.scores.RightAnswers;
 import io.tributary.common.tags.ThresholdCounts;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
@@ -95,13 +96,24 @@ public record ScoredRecords(Objective objective, List<List<ScoredExample>> recor
 
   /** The scores by which two models are compared on these records, the main one first. */
   public List<Metric> compared() {
+    if (canCompare(Metric.ANSWER_ACCURACY)) {
+      return List.of(Metric.LOSS, Metric.ANSWER_ACCURACY);
+    }
     return hasRareClass()
         ? Stream.of(Metric.AUC, Metric.LOSS, Metric.ACCURACY).filter(this::canCompare).toList()
         : Metric.compared(objective);
   }
 
-  /** An AUC needs enough examples of each class. */
+  /** The whole answers of conversations, if there are any. */
+  public Optional<RightAnswers> rightAnswers() {
+    return examples().flatMap(each -> Stream.ofNullable(each.answers())).reduce(RightAnswers::plus);
+  }
+
+  /** An AUC needs enough examples of each class, and an answer accuracy a whole answer. */
   public boolean canCompare(Metric metric) {
+    if (metric == Metric.ANSWER_ACCURACY) {
+      return rightAnswers().isPresent();
+    }
     return metric != Metric.AUC || AucScore.of(records).isPresent();
   }
 
@@ -134,6 +146,9 @@ public record ScoredRecords(Objective objective, List<List<ScoredExample>> recor
     Map<Metric, Estimate> scores = new EnumMap<>(Metric.class);
     Estimate loss = score(Metric.LOSS);
     scores.put(Metric.LOSS, loss);
+    if (canCompare(Metric.ANSWER_ACCURACY)) {
+      scores.put(Metric.ANSWER_ACCURACY, score(Metric.ANSWER_ACCURACY));
+    }
     if (objective != Objective.REGRESSION) {
       scores.put(Metric.ACCURACY, score(Metric.ACCURACY));
     }

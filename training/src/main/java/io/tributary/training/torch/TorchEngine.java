@@ -46,8 +46,8 @@ public final class TorchEngine implements HeadEncoder {
       double[] values,
       byte @Nullable [] pixels) {}
 
-  /** The sum of a language model's losses, and how many of its likeliest tokens were right. */
-  public record Score(double loss, long right) {}
+  /** The sum of a language model's losses, and the slots whose likeliest token is right. */
+  public record Score(double loss, BitSet right) {}
 
   /** Loads the model. For training, it also tries whether an example of full length fits. */
   public TorchEngine(TorchRuntime runtime, TransformerConfig config, boolean forTraining) {
@@ -149,13 +149,19 @@ public final class TorchEngine implements HeadEncoder {
 
   /** Scores a language model, whose logits are too many to fetch. */
   public Score score(float[] parameters, TokenBatch batch) {
+    List<Example> examples = examples(batch, 0, batch::target);
     JsonNode answer =
-        model.ask(
-            "score",
-            Map.of("examples", examples(batch, 0, batch::target)),
-            parameters,
-            TorchProcess.NOTHING);
-    return new Score(loss(answer), answer.path("right").asLong());
+        model.ask("score", Map.of("examples", examples), parameters, TorchProcess.NOTHING);
+    Iterator<JsonNode> hits = answer.path("right").iterator();
+    BitSet right = new BitSet();
+    for (Example example : examples) {
+      for (int at = 0; at < example.targets().length; at++) {
+        if (example.targets()[at] != TokenBatch.NO_TARGET) {
+          right.set(example.slot() + at, hits.next().asBoolean());
+        }
+      }
+    }
+    return new Score(loss(answer), right);
   }
 
   /** The positions of a language model's one example at which its likeliest token is the target. */

@@ -543,5 +543,10 @@ class TorchEngineTest {
       one.setTarget(0, slot, slot == 0 ? TokenBatch.NO_TARGET : target);
     }
     assertThat(torch.rightTokens(weights, one).stream()).containsExactly(2, 5);
+    // The process may take a batch's sequences in another order.
+    TokenBatch three = RandomBatch.of(config, 40, 9, 4).batch();
+    three.setSequence(1, one);
+    assertThat(torch.score(weights, three).right().get(one.length(), 2 * one.length()).stream())
+        .containsExactly(2, 5);
   }
 }

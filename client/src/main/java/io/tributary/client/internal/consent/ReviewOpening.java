@@ -7,6 +7,7 @@ import io.tributary.client.internal.terms.MetricNames;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.exchange.HeadNoise;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Objective;
 import io.tributary.common.job.internal.DraftedSettings;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.program.Release;
@@ -175,6 +176,9 @@ public final class ReviewOpening {
                     + (job.masksUpdates() || job.rounds() == 0
                         ? "."
                         : ", and which classes this site trains on.")
+                    + (job.objective() == Objective.LANGUAGE_MODEL
+                        ? " Of conversations, it sees the number of answers, and how many of them the model gets right."
+                        : "")
                 : ".");
   }
 

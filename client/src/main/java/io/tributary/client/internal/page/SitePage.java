@@ -27,6 +27,7 @@ import io.tributary.common.audit.Audit;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.HeadNoise;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.ScoreWords;
 import io.tributary.common.page.Metrics;
 import io.tributary.common.page.PageServer;
 import io.tributary.common.page.Route;
@@ -352,7 +353,8 @@ public final class SitePage implements PageServer.Subject {
                                             : "the loss over "
                                         : "the loss with noise, and at the end a noisy score if the policy lets it leave, over ")
                                     + terms.validationCount()
-                                    + " examples",
+                                    + " "
+                                    + ScoreWords.unit(terms.job()),
                             "secure aggregation",
                             terms.job().masksUpdates()
                                 ? Cell.of(

@@ -37,6 +37,9 @@ public record SiteReport(
             answers.ranks());
     EvaluationReport.Builder report =
         plain.getEvaluationReport().toBuilder().addAllThresholdCounts(answers.byThreshold());
+    Optional.ofNullable(evaluation.rightAnswers())
+        .ifPresent(
+            counted -> report.setWholeAnswers(counted.total()).setRightAnswers(counted.right()));
     Optional.ofNullable(privacy).ifPresent(report::setPrivacy);
     trainingClasses.ifPresent(
         bits -> report.setTrainingClasses(ByteString.copyFrom(bits.toByteArray())));

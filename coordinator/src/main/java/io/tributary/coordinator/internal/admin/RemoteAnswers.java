@@ -68,6 +68,12 @@ final class RemoteAnswers {
         changed = true;
       }
     }
+    for (JsonNode all : strictReader ? body.findValues("heldOut") : List.<JsonNode>of()) {
+      changed |= stripAnswers(all);
+      for (JsonNode site : all.path("sites")) {
+        changed |= stripAnswers(site);
+      }
+    }
     for (JsonNode job : strictReader ? body.findParents("submittedAt") : List.<JsonNode>of()) {
       if (job instanceof ObjectNode record && record.path("runId").isTextual()) {
         int before = record.size();
@@ -75,6 +81,10 @@ final class RemoteAnswers {
       }
     }
     return changed ? Answer.of(answer.code(), body) : answer;
+  }
+
+  private static boolean stripAnswers(JsonNode node) {
+    return node instanceof ObjectNode record && record.remove("rightAnswers") != null;
   }
 
   private static boolean strip(JsonNode node) {

@@ -14,6 +14,7 @@ import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.JobYaml;
 import io.tributary.common.job.internal.PrivateScore;
+import io.tributary.common.job.internal.ScoreWords;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Cell;
@@ -28,6 +29,7 @@ import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.views.ScoredSites;
 import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.coordinator.internal.views.SiteShares;
+import io.tributary.coordinator.job.AnswerShares;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.DataCoverage;
 import io.tributary.coordinator.job.JobMasks;
@@ -47,6 +49,12 @@ public final class JobFigures {
       Map.of(
           "last error",
           "last trouble",
+          "validation tokens",
+          "held-out examples",
+          "token accuracy",
+          "accuracy",
+          "tokens",
+          "examples",
           "time",
           "seconds",
           "overhead",
@@ -146,7 +154,11 @@ public final class JobFigures {
         scores.map(Scores::verdict).orElse(null),
         "AUC",
         scores.map(of -> withInterval(of.auc(), of.aucInterval())).orElse(null),
-        "accuracy",
+        "answer accuracy",
+        kept.flatMap(record -> AnswerShares.of(record.heldOut()))
+            .map(shares -> large(shares.pooled()))
+            .orElse(null),
+        ScoreWords.countsTokens(job) ? "token accuracy" : "accuracy",
         scores.map(of -> withInterval(of.accuracy(), of.accuracyInterval())).orElse(null),
         "average precision",
         scores.map(Scores::averagePrecision).map(JobFigures::large).orElse(null),
@@ -239,6 +251,12 @@ public final class JobFigures {
                 notes));
   }
 
+  static List<Section> answers(Optional<RoundRecord> kept) {
+    return kept.flatMap(record -> AnswerShares.of(record.heldOut()))
+        .map(AnswerShares::sections)
+        .orElse(List.of());
+  }
+
   static List<Section> calibration(Optional<RoundRecord> kept) {
     return ScoreSections.of(kept.map(record -> record.heldOut().scores()).orElse(null));
   }
@@ -255,7 +273,7 @@ public final class JobFigures {
   }
 
   static String scoreName(JobSpec job) {
-    return Scores.headlineName(job.objective());
+    return ScoreWords.headline(job);
   }
 
   Section rounds(List<RoundRecord> listed) {

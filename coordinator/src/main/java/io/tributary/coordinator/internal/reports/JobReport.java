@@ -8,6 +8,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
+import io.tributary.common.job.internal.ScoreWords;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Cell;
@@ -161,6 +162,7 @@ public final class JobReport {
     if (row.state() == JobState.COMPLETED) {
       sections.addAll(0, figures.warnings(history));
     }
+    sections.addAll(JobFigures.answers(kept));
     sections.addAll(ClassFigures.table(job, kept, history));
     sections.addAll(JobFigures.calibration(kept));
     JobViews views = new JobViews(ledger, home, JobRow::shownState);
@@ -267,7 +269,7 @@ public final class JobReport {
         List.of(
             "site",
             "updates",
-            "validation examples",
+            "validation " + ScoreWords.unit(row.spec()),
             "loss",
             JobFigures.scoreName(row.spec()),
             "AUC",

@@ -59,6 +59,7 @@ public final class LiveSheet {
   // The plots on the page, and the newest round in them.
   private List<Section> curves;
   private List<Section> calibration;
+  private List<Section> answers = List.of();
   private List<Section> byClass;
   private int plottedRound = -1;
 
@@ -123,11 +124,13 @@ public final class LiveSheet {
       curves = history.isEmpty() ? List.of() : drawn;
       calibration = JobFigures.calibration(kept(view));
       byClass = ClassFigures.table(job, kept(view), history);
+      answers = JobFigures.answers(kept(view));
       plottedRound = history.isEmpty() ? -1 : history.get(history.size() - 1).round();
     }
 
     curves.stream().limit(1).forEach(sections::add);
     sections.add(sites(view, status, all, words)); // the page puts the downloads before it
+    sections.addAll(answers);
     sections.addAll(JobFigures.contributors(job, details.contributors()));
     sections.addAll(byClass);
     curves.stream().skip(1).forEach(sections::add);

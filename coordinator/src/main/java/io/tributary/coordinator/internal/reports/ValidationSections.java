@@ -3,6 +3,7 @@ package io.tributary.coordinator.internal.reports;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
+import io.tributary.common.job.internal.ScoreWords;
 import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Cell;
@@ -49,6 +50,7 @@ final class ValidationSections {
     List<Section> parts = new ArrayList<>();
     JobWaits.absent(view).ifPresent(parts::add);
     record.ifPresent(found -> parts.add(bySite(scoring, found.heldOut())));
+    parts.addAll(JobFigures.answers(record));
     parts.addAll(ClassFigures.table(scoring, record, List.of()));
     parts.addAll(JobFigures.calibration(record));
     List<Section> sections = new ArrayList<>();
@@ -58,9 +60,15 @@ final class ValidationSections {
   }
 
   private static Section bySite(JobSpec scoring, RoundRecord.HeldOut scored) {
-    return new Sheet.Table(
+    return JobFigures.table(
         "Sites",
-        List.of("site", "examples", "loss", JobFigures.scoreName(scoring), "AUC", "remark"),
+        List.of(
+            "site",
+            ScoreWords.unit(scoring),
+            "loss",
+            JobFigures.scoreName(scoring),
+            "AUC",
+            "remark"),
         scored.sites().stream().map(site -> row(scoring, site)).toList());
   }
 

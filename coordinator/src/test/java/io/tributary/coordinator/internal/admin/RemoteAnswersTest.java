@@ -25,6 +25,18 @@ class RemoteAnswersTest {
   }
 
   @Test
+  void onlyAStrictReaderLosesTheRightAnswers() throws IOException {
+    Answer answer =
+        Answer.of(
+            200,
+            Map.of(
+                "heldOut", Map.of("rightAnswers", 1, "sites", List.of(Map.of("rightAnswers", 1)))));
+    assertThat(RemoteAnswers.fitted(true, answer).body())
+        .isEqualToIgnoringWhitespace("{\"heldOut\":{\"sites\":[{}]}}");
+    assertThat(RemoteAnswers.fitted(false, answer)).isEqualTo(answer);
+  }
+
+  @Test
   void aStrictReaderGetsOnlyTheKeysOfAJobThatItKnows() throws Exception {
     Answer answer =
         Answer.of(
