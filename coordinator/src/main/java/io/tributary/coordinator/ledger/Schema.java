@@ -24,7 +24,7 @@ record Schema(List<String> scripts) {
   static final int APPLICATION_ID = 0x5472694c;
 
   /** What this program writes. */
-  static final Schema CURRENT = load(5);
+  static final Schema CURRENT = load(6);
 
   /** Copies the scripts. */
   Schema {

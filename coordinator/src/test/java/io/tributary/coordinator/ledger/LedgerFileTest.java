@@ -94,9 +94,9 @@ class LedgerFileTest {
   @Test
   void refusesANewerSchemaAndLeavesItAlone() throws Exception {
     fill();
-    change(file, "PRAGMA user_version = 6");
+    change(file, "PRAGMA user_version = 7");
     byte[] before = Files.readAllBytes(file);
-    assertRefused("schema version 6", "up to 5", "use the newer program", "Nothing was changed");
+    assertRefused("schema version 7", "up to 6", "use the newer program", "Nothing was changed");
     assertThat(Files.readAllBytes(file)).isEqualTo(before);
   }
 
@@ -104,7 +104,7 @@ class LedgerFileTest {
   void refusesTablesThatAreNotItsOwn() throws Exception {
     fill();
     change(file, "DROP TRIGGER the_log_is_never_shortened");
-    assertRefused("is damaged", "not those of schema version 5");
+    assertRefused("is damaged", "not those of schema version 6");
   }
 
   @Test

@@ -28,7 +28,7 @@ class SchemaTest {
       assertThat(ledger.jobs()).hasSize(1);
     }
     try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + file())) {
-      assertThat(Schema.number(connection, "user_version")).isEqualTo(6);
+      assertThat(Schema.number(connection, "user_version")).isEqualTo(7);
       assertThat(Schema.query(connection, "SELECT name FROM pets")).containsExactly("x");
     }
     SqliteLedger.open(file(), then(ADD), LedgerFile.MAX_PAGES).close();
@@ -50,7 +50,7 @@ class SchemaTest {
   void readsAnOlderLedgerWithoutUpgradingIt() throws SQLException {
     fill();
     try (Connection connection = new LedgerFile(file(), then(ADD)).openForReading()) {
-      assertThat(Schema.number(connection, "user_version")).isEqualTo(5);
+      assertThat(Schema.number(connection, "user_version")).isEqualTo(6);
     }
   }
 
@@ -58,8 +58,8 @@ class SchemaTest {
   void knowsItsOwnShapeToTheLetter() throws SQLException {
     fill();
     try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + file())) {
-      assertThat(Schema.CURRENT.hasShape(connection, 5)).isTrue();
-      assertThat(then(ADD).hasShape(connection, 6)).isFalse();
+      assertThat(Schema.CURRENT.hasShape(connection, 6)).isTrue();
+      assertThat(then(ADD).hasShape(connection, 7)).isFalse();
     }
   }
 
