@@ -47,7 +47,8 @@ class ValidationSitesTest extends ExampleFederation {
         .isPositive()
         .isCloseTo(run.path("testLoss").asDouble(), within(1e-4));
     if (kind == DataKind.CONVERSATIONS) {
-      return; // the sites of a language model report only its loss
+      assertThat(scored.path("rightAnswers")).isNotEmpty().isEqualTo(run.path("testRightAnswers"));
+      return;
     }
     for (String score : new String[] {"accuracy", "f1", "threshold"}) {
       assertThat(scored.path("scores").path(score).asDouble())

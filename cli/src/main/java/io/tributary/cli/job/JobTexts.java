@@ -262,7 +262,9 @@ final class JobTexts {
             shares ->
                 out.printf(
                     "%nThe model of round %s has an answer accuracy of %s.%n%n%s%n",
-                    record.round(), shares.pooled(), new Sheet(shares.sections()).terminal()));
+                    record.round(),
+                    shares.pooled(),
+                    new Sheet(shares.sections()).terminal().stripTrailing()));
   }
 
   /** Returns the record of a model, or else the newest one. */

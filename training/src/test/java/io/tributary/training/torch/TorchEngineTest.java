@@ -545,7 +545,13 @@ class TorchEngineTest {
     assertThat(torch.rightTokens(weights, one).stream()).containsExactly(2, 5);
     // The process may take a batch's sequences in another order.
     TokenBatch three = RandomBatch.of(config, 40, 9, 4).batch();
-    three.setSequence(1, one);
+    three.setWindow(1, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18);
+    for (int at = 0; at < one.length(); at++) {
+      three.setTarget(1, at, one.target(at));
+      if (one.hasSource() && one.sourcePresent(at)) {
+        three.setSource(1, at, one.source(at));
+      }
+    }
     assertThat(torch.score(weights, three).right().get(one.length(), 2 * one.length()).stream())
         .containsExactly(2, 5);
   }
