@@ -105,7 +105,7 @@ final class ApiBreaks {
         .forEach(change -> found.add(name + " " + change.getType()));
   }
 
-  private static String simple(String type) {
+  static String simple(String type) {
     return type.substring(type.lastIndexOf('.') + 1).replace('$', '.');
   }
 }
