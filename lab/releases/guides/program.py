@@ -1,0 +1,68 @@
+"""Runs the commands of one distribution in the current directory."""
+import json
+import os
+import select
+import subprocess
+from pathlib import Path
+
+WARM = Path(__file__).resolve().parents[3] / "cli/src/test/java/io/tributary/cli/WarmCommands.java"
+QUICK_START = "-XX:TieredStopAtLevel=1"
+PATIENCE = 300  # seconds; it only turns a hang into a failure
+
+
+class Program:
+    def __init__(self, distribution: Path, scratch: Path) -> None:
+        self.launcher = str(distribution / "bin/tributary")
+        self.out, self.err = scratch / "out", scratch / "err"
+        self.out.touch()
+        self.background: list[subprocess.Popen[bytes]] = []
+        self.env = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
+        self.env |= {"HF_HUB_OFFLINE": "1", "HF_HOME": str(scratch / "hub"), "HOME": str(scratch / "user"),
+                     "TRIBUTARY_THREADS": "1", "TRIBUTARY_JAVA_OPTS": f"{QUICK_START} -Duser.home={scratch}/user"}
+        # The guides' trainer is started as python3, and needs NumPy.
+        python = Path(os.environ.get("TRIBUTARY_TEST_PYTHON", "/usr/bin/python3"))
+        self.env["PATH"] = f"{python.parent}:{self.env['PATH']}"
+        classes = str(scratch / "classes")
+        subprocess.run(["javac", "-J" + QUICK_START, "-proc:none", "-cp", f"{distribution}/lib/*", "-d", classes, WARM], check=True)
+        self.warm = subprocess.Popen(
+            [self.launcher], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
+            env=self.env | {"TRIBUTARY_MAIN": "io.tributary.cli.WarmCommands", "TRIBUTARY_CLASSES": classes,
+                            "TRIBUTARY_LIMITS": "-Xmx1g -XX:+UseSerialGC -XX:ReservedCodeCacheSize=160m"})
+
+    def run(self, words: list[str]) -> int:
+        """Uses one JVM for all commands, which saves seconds on each."""
+        assert self.warm.stdout
+        print(json.dumps([str(self.out), str(self.err), *words[1:]]), file=self.warm.stdin, flush=True)
+        if not select.select([self.warm.stdout], [], [], PATIENCE)[0] or not (code := self.warm.stdout.readline()):
+            raise SystemExit(f"no exit code came from {' '.join(words)}\n{self.err.read_text()}")
+        return int(code)
+
+    def launch(self, words: list[str]) -> int:
+        return self.process([self.launcher, *words[1:]], self.out)
+
+    def process(self, command: list[str], output: Path) -> int:
+        with output.open("w") as out, self.err.open("w") as err:
+            return subprocess.run(command, input=b"Hello\n", stdout=out, stderr=err, env=self.env,
+                                  timeout=PATIENCE, check=False).returncode
+
+    def start(self, words: list[str]) -> None:
+        with open("background.log", "a") as log:
+            self.background.append(subprocess.Popen(
+                [self.launcher, *words[1:]], stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=self.env))
+
+    def wait(self) -> int:
+        """Returns the exit code of the process that was started last."""
+        code = self.background[-1].wait(PATIENCE)
+        self.background.pop()
+        return code
+
+    def stop(self) -> None:
+        self.background[-1].terminate()
+        self.wait()
+
+    def close(self) -> None:
+        for process in self.background:
+            process.kill()
+            process.wait()
+        self.warm.terminate()
+        self.warm.wait()
