@@ -207,7 +207,7 @@ final class ClientCommand extends Noun {
         SendLabelsCommand.show(site, known, config, output.json() ? err() : out());
       }
       UpdateExplanation explanation = explained(site, spec);
-      String digest = offered == null ? explanation.jobDigest() : known;
+      String digest = offered == null ? explanation.jobDigest() : requireNonNull(known);
       boolean open = file != null && file.leavesCohortOpen();
       List<String> notes = new ArrayList<>(open ? List.of(FileAtSite.OPEN_COHORT) : List.of());
       if (approvals != null) {

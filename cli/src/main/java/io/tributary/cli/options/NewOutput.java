@@ -16,6 +16,7 @@ import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /** What {@code --out} of the model commands promises: all of it, or nothing, and over nothing. */
 public final class NewOutput {
@@ -88,7 +89,7 @@ public final class NewOutput {
   }
 
   /** Makes a file of a text; without a file, prints it. */
-  public static void text(Path out, PrintWriter otherwise, Text text) throws IOException {
+  public static void text(@Nullable Path out, PrintWriter otherwise, Text text) throws IOException {
     if (out == null) {
       text.writeTo(otherwise);
       otherwise.flush();
