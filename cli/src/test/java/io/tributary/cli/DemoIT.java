@@ -63,6 +63,7 @@ class DemoIT {
 
   @Test
   @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc to measure memory")
+  @Tag("release")
   void endsWithOneJsonObjectAndASiteKilledAndBack() throws Exception {
     Path output = directory.resolve("out");
     Path home = directory.resolve("home");
