@@ -42,7 +42,21 @@ class ReleasedGuidesIT {
   @MethodSource("older")
   @Tag("packages")
   void soDoThoseOfOlderReleases(Release release) throws Exception {
-    replay(release, release.recorded(".commands"), 0);
+    // Since 0.3.0 a table's draft is solved, so it has no updates to describe. The upgrade guide
+    // says how to train it.
+    List<String> lost =
+        release.equals(FIRST_RECORDED)
+            ? List.of(
+                "keys stdout/status/history[]/sites[]/metrics: lost training-loss training-loss-nats-per-token",
+                "keys stdout/contributors[]: lost weightShare",
+                "keys stdout/tensors[]: lost bytes name shape",
+                "keys stdout/tensors[]: lost bytes name shape")
+            : List.of();
+
+    assertThat(replay(release, release.recorded(".commands"), lost.isEmpty() ? 0 : 1).lines())
+        .filteredOn(line -> !line.startsWith("BREAK "))
+        .map(String::strip)
+        .isEqualTo(lost);
   }
 
   @ParameterizedTest
