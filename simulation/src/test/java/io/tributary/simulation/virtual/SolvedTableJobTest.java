@@ -296,4 +296,24 @@ class SolvedTableJobTest extends VirtualFederation {
     assertThat(job.rounds()).isEqualTo(rounds);
     assertThat(JobMethod.warnings(stated, job)).anyMatch(line -> line.contains(why));
   }
+
+  @Test
+  void aPinThatNoFallbackMeetsDoesNotTurnARefusedRepeatIntoAnotherModel() {
+    deployed = true;
+    complete(job(TWO, "privacy: {masked: true}"), 4);
+    policy = SitePolicy.builder().jobs(List.of("job")).build();
+    start("d");
+
+    submit(
+        JobFiles.fromYaml(
+            yaml(TWO, "privacy: {masked: true}\nsites: [a, b, d]")
+                .replace("name: job", "name: again"),
+            directory,
+            "the job"),
+        4);
+    assertThat(time.runUntil(() -> row().state() != JobState.QUEUED)).isTrue();
+
+    assertThat(Exchanges.areIn(row().spec())).isTrue();
+    assertThat(logged()).doesNotContain("earlier defaults");
+  }
 }

@@ -283,8 +283,25 @@ final class SharedDefaults {
                   .thenCompose(ask)
                   .thenCompose(
                       again ->
-                          OpenCohort.willing(again) > OpenCohort.willing(answers) ? later : first);
+                          OpenCohort.willing(again) > OpenCohort.willing(answers)
+                                  && liftsALimit(answers, again)
+                              ? later
+                              : first);
             });
+  }
+
+  /**
+   * A fallback that only passes another refusal, such as that of a repeated sum, is no reason to
+   * change the job.
+   */
+  private static boolean liftsALimit(
+      Map<String, Willingness> before, Map<String, Willingness> after) {
+    return before.entrySet().stream()
+        .anyMatch(
+            site ->
+                !site.getValue().mayAccept()
+                    && site.getValue() != Willingness.DECLINES
+                    && after.getOrDefault(site.getKey(), site.getValue()).mayAccept());
   }
 
   private OpenCohort openCohort(Submission submission) {
