@@ -207,7 +207,7 @@ final class JobNewCommand extends Verb {
         "--text and --model are for texts: they do not go with --from-statistics, --decimal-comma or --resize");
     Usage.require(
         label != null,
-        "--label is missing: name the column to predict, or for texts their column by --text");
+        "--label is missing: name the column to predict, or for texts their column by --text. To learn written answers, name --prompt-column and --completion-column");
     String job;
     Table table = from == null ? null : tables.read(from);
     if (table != null) {

@@ -202,7 +202,8 @@ final class PredictCommand extends Verb {
     if (out != null && out.toString().matches("(?i).*\\.(xlsx?|parquet|gz|json)")) {
       err()
           .println(
-              "warning: the answers are CSV, whatever the name of --out says: let it end in .csv");
+              "warning: the answers are CSV, whatever the name of --out says: let it end in .csv"
+                  + (writes ? " or .jsonl" : ""));
     }
     OutputDecoder outputs = new OutputDecoder(asked, threshold);
     if (writes) {

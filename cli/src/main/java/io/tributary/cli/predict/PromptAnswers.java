@@ -58,7 +58,7 @@ final class PromptAnswers {
                     chats ? "answers" : "continues",
                     rows.shape() == PromptRows.Shape.LINES
                         ? "each line"
-                        : "what is in " + rows.roles(),
+                        : "each row. It reads: " + rows.roles(),
                     rows.shape() == PromptRows.Shape.TEXTS
                         ? " For answers, name --prompt-column."
                         : ""),

@@ -366,7 +366,7 @@ public final class TextCorpus {
                   option,
                   option.equals("--text")
                       ? ", or for conversations by --prompt-column and --completion-column"
-                      : ""));
+                      : ". To learn written answers, name --prompt-column and --completion-column"));
     }
   }
 

@@ -173,7 +173,7 @@ public final class PromptRows {
       JsonRows.Value value = JsonRows.value(row, name);
       if (value == null || !value.kind().isScalarValue()) {
         throw new BadTextException(
-            "the row has no prompt, and no text in %s: name one of its columns (%s) by --prompt-column, or by --text to continue it"
+            "the row has no prompt, and no column \"%s\" with a text: name one of its columns (%s) by --prompt-column, or by --text to continue it"
                 .formatted(name, DataErrors.shown(row.keySet())));
       }
       read.add(name);

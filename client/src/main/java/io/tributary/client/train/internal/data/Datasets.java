@@ -58,7 +58,7 @@ public final class Datasets {
       require(data.images().isEmpty(), "the job reads texts but this site's data is images");
       require(
           !data.holdsTable(),
-          "the job reads texts but this site's data is a table: data.text is missing in the site's file, which names the column with the text");
+          "the job reads texts but this site's data is a table: data.text is missing in the site's file, which names the column with the text. Conversations need data.chat");
       if (job.analysis() != null) {
         requireTable(job, data);
       }
