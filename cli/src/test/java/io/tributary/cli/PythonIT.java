@@ -48,6 +48,7 @@ class PythonIT {
   }
 
   @Test
+  @Tag("release")
   void modulesOfEveryKindAreTrainedRightly() throws Exception {
     python(EXAMPLES, "torch").unittest("test_modules");
   }

@@ -186,6 +186,7 @@ class VisionTest {
 
   @Test
   @Tag("slow")
+  @Tag("release")
   void aRunGivesTheSameBitsWithOtherWorkersAndAugmentationChangesThem() throws IOException {
     threeSites();
     String simulate = "simulate --job ~job.yaml --data ~sites --out ";
@@ -206,6 +207,7 @@ class VisionTest {
   @ParameterizedTest
   @ValueSource(strings = {"head-only", "lora"})
   @Tag("slow")
+  @Tag("release")
   void dpSgdWithSecureAggregationLearns(String tuning) throws IOException {
     threeSites();
     job(

@@ -197,6 +197,7 @@ class NextMonthTest extends Consortium {
   }
 
   @Test
+  @Tag("release")
   void aMaskedRepeatNeverReachesTheStewardButAnotherSeedContinuesTheModel() throws IOException {
     firstMonth("privacy: {masked: true}");
     begin("again", "from: tiny", "x, y, z", "privacy: {masked: true}");

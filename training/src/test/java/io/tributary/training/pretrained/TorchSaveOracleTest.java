@@ -98,6 +98,7 @@ class TorchSaveOracleTest {
   }
 
   @Test
+  @Tag("release")
   void checkpointsAndAdaptersAnswerAsInTransformersOnBothEngines()
       throws IOException, InterruptedException {
     String python = System.getenv("TRIBUTARY_TEST_TRANSFORMERS");
