@@ -6,6 +6,7 @@ import io.tributary.common.analysis.result.BoostedTrees;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
+import io.tributary.common.job.internal.ScoreWords;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.scores.RareClass;
 import io.tributary.common.store.Json;
@@ -115,7 +116,7 @@ public record JobScore(
                       && RareClass.beside(scores.majorityAccuracy())
                       && scores.auc() != null;
               return new JobScore(
-                  byAuc ? "AUC" : JobFigures.scoreName(job),
+                  byAuc ? "AUC" : Scores.headlineName(job.objective()),
                   byAuc ? scores.auc() : JobFigures.score(record),
                   ShownLoss.of(job, record),
                   job.protectsRecords(),
@@ -125,6 +126,10 @@ public record JobScore(
 
   private static @Nullable String caveat(JobSpec job, RoundRecord record, boolean byAuc) {
     Scores scores = record.heldOut().scores();
+    // Programs read the name, so it stays "accuracy".
+    if (scores != null && scores.majority() == null && ScoreWords.countsTokens(job)) {
+      return "of single tokens";
+    }
     String verdict = scores == null ? null : byAuc ? scores.verdict() : scores.againstMajority();
     return verdict != null && verdict.startsWith("no ")
         ? "no better than " + (byAuc ? "chance" : "the majority")
