@@ -8,7 +8,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Sequence
 from functools import cached_property
 from pathlib import Path
-from typing import Any, TypedDict
+from typing import Any, NotRequired, TypedDict
 
 from peft_model import (
     IGNORED,
@@ -28,6 +28,7 @@ Answer = tuple[Any, Any]
 class Scores(TypedDict):
     score: float
     loss: float
+    sites: NotRequired[dict[str, float]]
 
 
 class Task(ABC):
@@ -103,8 +104,11 @@ class Chat(Task):
     def labels(self, record: str) -> list[str]:
         return []
 
+    def messages(self, record: str) -> list[dict[str, str]]:
+        return list(json.loads(record)["messages"])
+
     def example(self, record: str) -> Example:
-        *before, answer = json.loads(record)["messages"]
+        *before, answer = self.messages(record)
         prompt = self.tokenizer.apply_chat_template(before, add_generation_prompt=True, return_dict=False)
         reply = self.tokenizer.encode(answer["content"], add_special_tokens=False) + [self.tokenizer.eos_token_id]
         return {"inputs": prompt + reply[:-1], "targets": [IGNORED] * (len(prompt) - 1) + reply}
@@ -112,6 +116,31 @@ class Chat(Task):
     def scores(self, model: Model, records: Sequence[str]) -> Scores:
         loss = model.validation_loss(list(map(self.example, records)))
         return {"score": loss, "loss": loss}
+
+
+class ExactAnswers(Chat):
+    """JSON Lines with `prompt` and `completion`. Greedy decoding gives an answer exactly if each of its tokens is the likeliest."""
+
+    score_name = "right answers"
+
+    def messages(self, record: str) -> list[dict[str, str]]:
+        row = json.loads(record)
+        return [{"role": "user", "content": row["prompt"]}, {"role": "assistant", "content": row["completion"]}]
+
+    def scores(self, model: Model, records: Sequence[str]) -> Scores:
+        examples: dict[str, list[Example]] = {}
+        for record in records:
+            examples.setdefault(json.loads(record).get("site", ""), []).append(self.example(record))
+        right, loss, tokens = dict.fromkeys(examples, 0), 0.0, 0
+        with torch.no_grad():
+            for site, own in examples.items():
+                for logits, targets in map(model.answers, by_length(own, 4)):
+                    asked = targets >= 0
+                    right[site] += int(((logits.argmax(-1) == targets) | ~asked).all(1).sum())
+                    loss += float(torch.nn.functional.cross_entropy(logits[asked], targets[asked], reduction="sum"))
+                    tokens += int(asked.sum())
+        shares = {site: right[site] / len(own) for site, own in examples.items()}
+        return {"score": sum(right.values()) / len(records), "loss": loss / tokens, "sites": shares}
 
 
 class Texts(Classification):

@@ -146,6 +146,8 @@ class Row:
     def scores(self, run: str, measure: Callable[[int, Path], Json]) -> str:
         found = [each["validation" if self.options.validation else "test"] for each in self.results(run, measure)]
         score = self.mean([each["score"] for each in found])
+        if found and "sites" in found[0]:
+            return f"{score}, worst site {self.mean([min(each['sites'].values()) for each in found])}"
         if found and self.options.validation and self.task.head is not Head.CAUSAL_LM and not isinstance(self.task, Documents):
             return f"{score}, loss {statistics.mean(each['loss'] for each in found):.3f}"
         return score

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from peft_model import Head, batches, torch
-from peft_tasks import Classification, Scores
+from peft_tasks import Classification, ExactAnswers, Scores
 from quality_suite import Study, split_off
 
 RIDGES = (0.1, 0.3, 1, 3, 10, 30, 100, 300, 1000, 3000)
@@ -107,12 +107,13 @@ def private_head(study: Study, epsilon: float, seed: int, work: Path) -> dict[st
 def lora(study: Study, seed: int) -> dict[str, Scores]:
     """The rate falls linearly, as with transformers' Trainer. The epoch with the best score is kept, and the loss breaks ties."""
     task = study.task
-    generates = task.head is Head.CAUSAL_LM
-    epochs, size = (3, 4) if generates else (6, 16)
+    exact = isinstance(task, ExactAnswers)
+    prose = task.head is Head.CAUSAL_LM and not exact
+    epochs, size, rate = (2, 4, 0.002) if exact else (3, 4, 0.001) if prose else (6, 16, 0.001)
     held_out, training = held_out_and_training(study, seed)
     model = task.model(task.base, len(task.classes), lora=True, seed=seed)
     steps, stream = math.ceil(len(training) / size), batches(list(map(task.example, training)), size, random.Random(seed))
-    optimizer = model.optimizer(0.001)
+    optimizer = model.optimizer(rate)
     schedule = torch.optim.lr_scheduler.LinearLR(optimizer, 1.0, 0.0, epochs * steps)
     checkpoints = {}
     for _ in range(epochs):
@@ -120,7 +121,7 @@ def lora(study: Study, seed: int) -> dict[str, Scores]:
             model.step(batch, optimizer)
             schedule.step()
         scores = task.scores(model, held_out)
-        checkpoints[0 if generates else -scores["score"], scores["loss"]] = [tensor.detach().clone() for tensor in model.trained]
+        checkpoints[0 if prose else -scores["score"], scores["loss"]] = [tensor.detach().clone() for tensor in model.trained]
     for tensor, best in zip(model.trained, checkpoints[min(checkpoints)], strict=True):
         tensor.data = best
     return {name: task.scores(model, records) for name, records in study.scored.items()}

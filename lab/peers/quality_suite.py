@@ -8,10 +8,11 @@ from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 
-from peft_tasks import Chat, Entities, Images, RankedTexts, Task, Texts
+from peft_tasks import Chat, Entities, ExactAnswers, Images, RankedTexts, Task, Texts
 from quality_answers import Documents, SeveralLabels, Spans
 
 MINILM = "sentence-transformers/all-MiniLM-L6-v2"
+SMOLLM = "HuggingFaceTB/SmolLM2-135M-Instruct"
 
 
 @dataclass(frozen=True)
@@ -93,11 +94,18 @@ def entities(data: Path) -> Study:
 
 
 def medquad(data: Path) -> Study:
-    task, sites = Chat("HuggingFaceTB/SmolLM2-135M-Instruct", []), {}
+    task, sites = Chat(SMOLLM, []), {}
     for name in ("ghr", "niddk", "ninds"):
         records = task.read(*found(data, f"medquad/{name}.jsonl"))
         sites[name] = shuffled([record for record in records if len(record) <= 450])[:65]
     return carved(task, sites, validation=10, test=15)
+
+
+def commands(folder: str, data: Path) -> Study:
+    """The scored records name their site, and each site has equally many."""
+    task = ExactAnswers(SMOLLM, [])
+    sites = {file.stem: task.read(file) for file in found(data, f"{folder}/sites/*.jsonl")}
+    return Study(task, sites, *(task.read(*found(data, f"{folder}/{part}.jsonl")) for part in ("validation", "test")))
 
 
 def pacs(data: Path) -> Study:
@@ -145,6 +153,8 @@ SUITE: dict[str, Callable[[Path], Study]] = {
     "reviews": reviews,
     "entities": entities,
     "medquad": medquad,
+    "commands": partial(commands, "commands"),
+    "six-sites": partial(commands, "commands/six-sites"),
     "pacs": pacs,
     "rare-class": rare_class,
     "one-class-site": one_class_site,
