@@ -176,8 +176,19 @@ record ModelCard(
                         ? " Epsilon does not cover that test set."
                         : " They have noise, and each record's loss is capped.")
         + scored.scores().entrySet().stream()
-            .map(score -> "| " + escaped(score.getKey()) + " | " + rounded(score.getValue()) + " |")
+            .map(
+                score ->
+                    "| "
+                        + escaped(scoreName(score.getKey()))
+                        + " | "
+                        + rounded(score.getValue())
+                        + " |")
             .collect(Collectors.joining("\n"));
+  }
+
+  /** Programs read the key, so only the table for people says that it counts tokens. */
+  private String scoreName(String key) {
+    return key.equals("accuracy") && model.head().languageModel() ? "token accuracy" : key;
   }
 
   /** Without an exponent, which YAML 1.1 would read as a text. */

@@ -253,6 +253,11 @@ public final class JobHistories {
       values.put("r_squared", scores.r2());
       values.put("pearsonr", scores.pearson());
     }
+    if (scored.rightAnswers() != null
+        && scored.sites().stream()
+            .allMatch(site -> site.loss() == null || site.rightAnswers() != null)) {
+      values.put("answer_accuracy", scored.rightAnswers().share());
+    }
     RoundRecord.Privacy noisy = scored.privacy();
     if (noisy != null && noisy.value() != null) {
       String name = noisy.metric().replace('-', '_');
