@@ -177,4 +177,24 @@ class AnswersTest {
     assertThat(here.run(0, evaluate)).containsPattern("exact match +0.250");
     assertThat(here.json(evaluate + " --answers 0").has("generated")).isFalse();
   }
+
+  @Test
+  void theTwoLinesLearnASmallSitesTaskThroughDropoutsAndMasks() throws IOException {
+    here.write(
+        "sites/office.jsonl", rows(300, i -> "{'prompt': 'bill " + i + "', 'completion': 'pay'}"));
+    here.write(
+        "sites/shop.jsonl",
+        rows(60, i -> "{'prompt': 'bill " + (300 + i) + "', 'completion': 'pay'}"));
+    here.write(
+        "sites/clinic.jsonl",
+        rows(16, i -> "{'prompt': 'X-RAY LUNG " + (37 * i) + "', 'completion': 'go'}"));
+    here.write("two.yaml", "{name: a, model: {from: tiny}, privacy: {masked: true}}");
+    here.write(
+        "asked.jsonl", rows(2, i -> "{'prompt': '" + (i == 0 ? "bill" : "X-RAY LUNG") + " 411'}"));
+
+    here.run(0, "simulate --job ~two.yaml --data ~sites --dropout 0.2 --out ~two");
+    here.run(0, "predict --model ~two --data ~asked.jsonl --out ~said.jsonl");
+
+    assertThat(directory.resolve("said.jsonl")).content().containsSubsequence("\"pay\"", "\"go\"");
+  }
 }

@@ -26,7 +26,9 @@ class ChatTutorialIT {
 
     String said =
         new Tutorial("fine-tune-a-model")
-            .replacing("rounds: 8", "rounds: 1")
+            .replacing(
+                "name: clinic",
+                "name: clinic\nrounds: 1\nlocal: {steps: 3, batch-size: 2, learning-rate: 0.004}")
             .with("TRIBUTARY_JAVA_OPTS", "") // a real model is slow without the optimizing compiler
             .with("PATH", System.getenv("PATH") + ":" + llamaCpp)
             .with("LLAMA_ARG_THREADS", "1")

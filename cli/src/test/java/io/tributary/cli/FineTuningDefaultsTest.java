@@ -162,7 +162,7 @@ class FineTuningDefaultsTest {
   }
 
   @Test
-  void aLanguageModelTakesSmallStepsWithoutMomentum() throws IOException {
+  void aLanguageModelOfFewRoundsTakesSmallStepsWithoutMomentum() throws IOException {
     writeCheckpoint(here, "writer", DECODER);
     JobSpec job =
         JobFiles.read(here.write("job.yaml", "{name: a, rounds: 1, model: {from: writer}}"));

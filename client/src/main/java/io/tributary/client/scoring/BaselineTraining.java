@@ -5,6 +5,7 @@ import io.tributary.client.train.internal.data.Split;
 import io.tributary.common.algorithm.Custom;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.ServerRules;
+import io.tributary.common.base.BalancedRounds;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.head.HeadSolver;
 import io.tributary.common.head.HeadSums;
@@ -216,7 +217,9 @@ final class BaselineTraining {
 
   /** A server step in Python is out of reach here. */
   private ServerRules server() {
-    return job.server().optimizer() instanceof Custom ? ServerRules.DEFAULT : job.server();
+    return job.server().optimizer() instanceof Custom
+        ? ServerRules.DEFAULT
+        : BalancedRounds.withRateFor(job, 1).server();
   }
 
   /** As in a federation, random first weights are never the best. */

@@ -67,10 +67,13 @@ public final class FineTuningDefaults {
     NATIVE_ENCODERS(Release.F0BE87FC, Sites.NEWER),
     WHOLE_TEXTS(Release.F0BE87FC, Sites.NEWER),
     ROUNDS_BY_SIZE(Release.F0BE87FC, Sites.ALL),
-    SOLVED_TABLE(Release.F0BE87FC, Sites.NEWER);
+    SOLVED_TABLE(Release.F0BE87FC, Sites.NEWER),
+    BALANCED_ROUNDS(Release.E80562DA, Sites.ALL),
+    PRIVATE_ANSWERS(Release.E80562DA, Sites.ALL);
 
     /** The releases that read {@code model.from}, newest first. */
     public enum Release {
+      E80562DA(DefaultsVersion.V0_4_0),
       F0BE87FC(DefaultsVersion.V0_3_0),
       D3DFAFFE(DefaultsVersion.V0_2_0),
       E71CF6D4(DefaultsVersion.V0_2_0);
@@ -128,6 +131,7 @@ public final class FineTuningDefaults {
       "the simulation's own functions choose the sites, or work on their updates";
 
   private static final String USUAL = "default of fine-tuning";
+  private static final String BALANCED = "default of a language model's balanced rounds";
 
   private final StatedJob stated;
   private final ObjectNode job;
@@ -288,6 +292,8 @@ public final class FineTuningDefaults {
   void fillRounds(IntSupplier sites) {
     if (noisy) {
       fill("rounds", 10, "default under DP-SGD");
+    } else if (balancesRounds()) {
+      fill("rounds", BalancedRounds.ROUNDS, BALANCED + "; large sites get more");
     }
     fill(
         "rounds",
@@ -324,6 +330,8 @@ public final class FineTuningDefaults {
     }
     if (noisy) {
       fillPrivate();
+    } else if (balancesRounds()) {
+      fillBalanced();
     }
     if (!sized) {
       if (solvesHead && !noisy && tunes("lora")) {
@@ -353,6 +361,57 @@ public final class FineTuningDefaults {
     }
   }
 
+  /**
+   * These values work only together, so a job that chooses its own method gets none of them. Prose
+   * overfits in the later rounds, so the job must keep its best.
+   */
+  private boolean balancesRounds() {
+    return model.head().kind() == HeadRules.Kind.CAUSAL_LM
+        && tunes("lora")
+        && Stream.of(NewDefault.BALANCED_ROUNDS, NewDefault.PASS_OVER_ALL_ROUNDS)
+            .allMatch(stated::takes)
+        && Stream.of(
+                "local.steps",
+                "local.epochs",
+                "local.site-steps",
+                "aggregation",
+                "server",
+                "update.max-weight",
+                "stop-after")
+            .noneMatch(stated::states)
+        && job.at("/update/max-abs").asDouble() <= ServerRules.MAX_UPDATE_ABS
+        && stated.keys().path("rounds").asInt(BalancedRounds.ROUNDS) >= BalancedRounds.MIN_ROUNDS
+        && stated.impliedHead() != LocalTraining.Head.TRAINED
+        && isFedAvg()
+        && !is("local.optimizer", "sgd")
+        && !is("keep", "last")
+        && JobKeys.canKeepBest(job);
+  }
+
+  private boolean isFedAvg() {
+    return job.at("/algorithm/name").asText("fedavg").equals("fedavg");
+  }
+
+  private void fillBalanced() {
+    int rounds = Math.min(BalancedRounds.ROUNDS, job.path("rounds").asInt(BalancedRounds.ROUNDS));
+    fill(
+        "local.steps",
+        BalancedRounds.SMALL_SITE_STEPS / rounds,
+        BALANCED + "; a large site takes more");
+    fill(
+        "local.site-steps",
+        new SiteSteps(1, LocalTraining.MAX_STEPS, BalancedRounds.PASSES),
+        BALANCED);
+    fill("local.batch-size", 2, BALANCED);
+    if (!has("local.learning-rate")) {
+      fill("local.learning-rate", 0.0015, BALANCED);
+      fill("local.final-learning-rate", 0.0002, BALANCED);
+    }
+    fill("aggregation", BalancedRounds.MEAN, BALANCED + ": a large site counts by its steps");
+    int quorum = job.at("/round/quorum").asInt(job.at("/round/cohort").asInt());
+    fill("server", BalancedRounds.server(Math.max(1, quorum)), BALANCED + ", by the quorum");
+  }
+
   /** LoRA's customary 0.0002 is too low for the few steps of a federation. */
   private double adamRate() {
     if (tunes("head-only")) {
@@ -380,6 +439,14 @@ public final class FineTuningDefaults {
    */
   private void fillPrivate() {
     String why = "default under DP-SGD";
+    if (model.head().kind() == HeadRules.Kind.CAUSAL_LM
+        && tunes("lora")
+        && stated.takes(NewDefault.PRIVATE_ANSWERS)
+        && Stream.of("local.steps", "local.epochs", "local.batch-size", "local.learning-rate")
+            .noneMatch(this::has)
+        && !is("model.tuning.freeze-a", "false")) {
+      fillPrivateAnswers(why);
+    }
     if (!has("local.epochs")) {
       fill("local.steps", STEPS, why);
     }
@@ -396,6 +463,24 @@ public final class FineTuningDefaults {
               * Math.sqrt(100 / Math.max(100, steps));
       fill("local.learning-rate", rounded(rate), why);
     }
+  }
+
+  /**
+   * Exact answers need few, long steps. The rate was fitted to SmolLM2, of width 576, in ten rounds
+   * at epsilon 8. Wider models tend to have smaller weights, which bear less noise. At the lowest
+   * rate, the noise adds up as under the other rule.
+   */
+  private void fillPrivateAnswers(String why) {
+    double fitted =
+        0.02
+            * StrictMath.pow(Math.min(1, 576.0 / model.width()), 2)
+            * Math.sqrt(Math.min(8, Math.abs(job.at("/privacy/epsilon").asDouble())) / 8);
+    double rate =
+        Math.max(0.007, fitted) * Math.sqrt(10 / Math.max(10, job.path("rounds").asDouble()));
+    fill("local.steps", 4, why);
+    fill("local.batch-size", 32, why);
+    fill("local.learning-rate", rounded(rate), why);
+    fill("local.final-learning-rate", rounded(rate / 5), why);
   }
 
   private void fillUnderSolvedHead() {
@@ -446,9 +531,7 @@ public final class FineTuningDefaults {
         fill("local.steps", (writes ? 40 : 160) / batch, USUAL);
       }
       // A language model starts close to its goal, and momentum overshoots it within a few rounds.
-      if (!writes
-          && job.at("/algorithm/name").asText("fedavg").equals("fedavg")
-          && job.at("/round/cohort").asInt() > 1) {
+      if (!writes && isFedAvg() && job.at("/round/cohort").asInt() > 1) {
         fill("server", SERVER, "default for LoRA without a solved head");
       }
     }

@@ -55,7 +55,8 @@ public final class FittedRounds {
 
   /** Whether it has the form that {@link #withRounds} gives. */
   public static boolean isFitted(JobSpec job) {
-    return TunedDefaults.spreadsPasses(job) && job.local().steps() == 1;
+    return TunedDefaults.spreadsPasses(job)
+        && (job.local().steps() == 1 || (BalancedRounds.areIn(job) && passes(job) == 1));
   }
 
   /** Returns how often a site reads its examples; 0 if that depends on their number. */
@@ -75,7 +76,13 @@ public final class FittedRounds {
         (int)
             Math.min(
                 MAX_ROUNDS,
-                Math.ceil((double) passes(job) * examples / job.local().batchSize() / STEPS)));
+                Math.ceil(
+                    (double) fittedPasses(job) * examples / job.local().batchSize() / STEPS)));
+  }
+
+  /** A second pass over so many texts would cost a language model hours or days. */
+  private static int fittedPasses(JobSpec job) {
+    return BalancedRounds.areIn(job) ? 1 : passes(job);
   }
 
   /**
@@ -90,8 +97,11 @@ public final class FittedRounds {
         JobKeys.of(
             job.withLocal(
                 job.local()
-                    .withSteps(1)
-                    .withSiteSteps(new SiteSteps(1, LocalTraining.MAX_STEPS, passes(job)))));
+                    .withSteps(
+                        BalancedRounds.areIn(job)
+                            ? Math.max(1, BalancedRounds.SMALL_SITE_STEPS / rounds)
+                            : 1)
+                    .withSiteSteps(new SiteSteps(1, LocalTraining.MAX_STEPS, fittedPasses(job)))));
     keys.put("rounds", rounds)
         .withObjectProperty("evaluate")
         .put("every", (rounds - 1) / job.rounds() + 1);

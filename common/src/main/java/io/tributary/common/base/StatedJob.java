@@ -188,7 +188,7 @@ public record StatedJob(
     return states("server")
         && !(isCopy()
             && TunedDefaults.followsData(job)
-            && job.server().equals(FineTuningDefaults.SERVER));
+            && (job.server().equals(FineTuningDefaults.SERVER) || BalancedRounds.areIn(job)));
   }
 
   /** Whether a key that the job leaves open gets this default. */

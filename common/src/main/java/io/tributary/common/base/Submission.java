@@ -115,22 +115,31 @@ public record Submission(
   }
 
   /** Returns it with the rounds that the sites' sizes have called for, if they were open. */
-  public Submission withRounds(int rounds) {
+  public Submission withRoundsOf(JobSpec found) {
+    if (!FittedRounds.isFitted(found)) {
+      return this; // each fallback keeps its own default
+    }
     List<JobSpec> all =
         choices().stream()
             .map(
                 each ->
                     stated.filter(keys -> FittedRounds.applies(keys, each)).isPresent()
-                        ? FittedRounds.withRounds(each, rounds)
+                        ? FittedRounds.withRounds(each, found.rounds())
                         : each)
             .toList();
     return new Submission(all.get(0), all, openKeys, stated);
   }
 
-  /** Returns a job with these numbers, or unchanged if its other keys do not allow them. */
-  public static JobSpec withCohort(JobSpec job, int cohort, int quorum) {
+  /**
+   * Returns one of its jobs with these numbers, or unchanged if its other keys do not allow them.
+   */
+  public JobSpec withCohort(JobSpec job, int cohort, int quorum) {
+    boolean statesServer = stated.filter(keys -> keys.states("server")).isPresent();
     try {
-      return Kinds.with(job, "round", job.round().withCohort(cohort, quorum));
+      return Kinds.with(
+          statesServer ? job : BalancedRounds.withRateFor(job, quorum),
+          "round",
+          job.round().withCohort(cohort, quorum));
     } catch (IllegalArgumentException e) {
       LoggerFactory.getLogger(Submission.class)
           .warn(

@@ -1,5 +1,6 @@
 package io.tributary.coordinator.job;
 
+import io.tributary.common.base.BalancedRounds;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.HeadState;
 import io.tributary.common.job.JobSpec;
@@ -78,13 +79,16 @@ public final class BestRound {
       boolean knowsMore = addSitesOfSolve(record) || isFirstContinuedHead(record);
       if (trained
           && record.heldOut().loss() != null
-          && (best == null
-              || knowsMore
-              || loss(record, best) < loss(best, record)
-              || keepsSolvedHead(record))) {
+          && (best == null || knowsMore || isBetter(record) || keepsSolvedHead(record))) {
         best = record;
       }
     }
+  }
+
+  private boolean isBetter(RoundRecord record) {
+    return (BalancedRounds.areIn(job) ? SiteBySite.of(best, record) : Optional.<SiteBySite>empty())
+        .map(SiteBySite::favoursLater)
+        .orElseGet(() -> loss(record, best) < loss(best, record));
   }
 
   private boolean isFirstContinuedHead(RoundRecord record) {
@@ -253,7 +257,9 @@ public final class BestRound {
     String losses =
         String.format(
                 Locale.ROOT,
-                "Round %d had the best validation loss, %.4f",
+                BalancedRounds.areIn(job)
+                    ? "Round %d did best with each site counted alike, at a validation loss of %.4f"
+                    : "Round %d had the best validation loss, %.4f",
                 best.round(),
                 best.heldOut().loss())
             + (latest.heldOut().loss() == null
@@ -261,7 +267,9 @@ public final class BestRound {
                 : String.format(
                     Locale.ROOT, "; round %d had %.4f", latest.round(), latest.heldOut().loss()));
     boolean looksWorse =
-        latest.heldOut().loss() != null && latest.heldOut().loss() < best.heldOut().loss();
+        !BalancedRounds.areIn(job)
+            && latest.heldOut().loss() != null
+            && latest.heldOut().loss() < best.heldOut().loss();
     return losses
         + (looksWorse
             ? " (rounds are compared on the same sites, and within the job's bounds)"

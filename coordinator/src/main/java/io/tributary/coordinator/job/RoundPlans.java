@@ -1,6 +1,7 @@
 package io.tributary.coordinator.job;
 
 import io.tributary.common.algorithm.Algorithm;
+import io.tributary.common.base.BalancedRounds;
 import io.tributary.common.base.FittedRounds;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
@@ -92,8 +93,9 @@ public final class RoundPlans {
     responsive.removeAll(unresponsive);
     boolean fitted = FittedRounds.isFitted(context.spec());
     boolean flexible = context.isFlexible(Timeout.DEADLINE, rules.deadlineMillis());
-    // A small site ends a fitted round at once, so a site that is not awaited never counts again.
-    if (fitted && (!flexible || lacksMostData(responsive))) {
+    // A small site ends a short round at once, so a site that is not awaited never counts again.
+    if ((fitted && !flexible)
+        || ((fitted || BalancedRounds.areIn(context.spec())) && lacksMostData(responsive))) {
       unresponsive = Set.of();
     }
     var masks = context.masks().map(JobMasks::plan);

@@ -2,6 +2,7 @@ package io.tributary.coordinator.job;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tributary.common.base.BalancedRounds;
 import io.tributary.common.base.FittedRounds;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.base.UnresolvedJob;
@@ -62,9 +63,24 @@ class LargeSitePlanTest {
     }
     assertThat(forecast.heard("slow", 10, 1_000, 59_000)).isEmpty();
 
-    // Six evaluations of 1,000 seconds, and training on nine times as much at 2.5 times the cost.
+    // 21 evaluations of 1,000 seconds, and training twice on nine times as much at 2.5 times the
+    // cost.
     assertThat(forecast.heard("slow", 11, 1_000, 60_000).orElseThrow())
-        .contains(Durations.roughly(28_500), "at the pace of slow", "local.steps");
+        .contains(Durations.roughly(66_000), "at the pace of slow", "local.steps");
     assertThat(forecast.heard("fast", 500, 1_000, 60_000)).isEmpty();
+  }
+
+  @Property(tries = 40, seed = "116")
+  void aTinySiteMovesTheModelAboutAsFarHoweverLargeAnotherIs(
+      @ForAll @IntRange(min = 4, max = 24) int bits) {
+    JobSpec fitted = FittedRounds.of(job, FittedRounds.rounded(1L << bits));
+    double steps = TunedDefaults.atSite(fitted, 14).steps() * (double) fitted.rounds();
+
+    assertThat(steps * BalancedRounds.rateFactor(fitted, 14, () -> 2)).isBetween(64.0, 80.0);
+    assertThat(steps * BalancedRounds.rateFactor(fitted, 14, () -> 40))
+        .as("two passes over prose")
+        .isBetween(13.999, 14.001);
+    assertThat(BalancedRounds.rateFactor(fitted, 1L << bits, () -> 2)).isOne();
+    assertThat(examplesRead(fitted, 1L << bits)).isGreaterThanOrEqualTo(1L << bits);
   }
 }

@@ -4,6 +4,7 @@ import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.algorithm.Algorithm;
 import io.tributary.common.algorithm.Custom;
 import io.tributary.common.algorithm.ServerRules;
+import io.tributary.common.base.BalancedRounds;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
@@ -72,8 +73,8 @@ public record ServerFunctions(
               + job.algorithmUsed().name()
               + ", which weighs the updates itself: leave one of them out");
       refuse(
-          !List.of(AggregationRules.DEFAULT, AggregationRules.UNBOUNDED)
-              .contains(job.aggregation()),
+          !List.of(AggregationRules.DEFAULT, AggregationRules.UNBOUNDED).contains(job.aggregation())
+              && !(stated.isCopy() && BalancedRounds.areIn(job)),
           "the job states aggregation, and aggregate= would replace it: leave one of them out");
       named = named.withAggregation(new AggregationRules(new Custom(aggregate)));
     }

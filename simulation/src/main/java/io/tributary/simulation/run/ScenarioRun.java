@@ -3,6 +3,7 @@ package io.tributary.simulation.run;
 import io.tributary.client.train.internal.data.Datasets;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.analysis.methods.AnalysisState;
+import io.tributary.common.base.BalancedRounds;
 import io.tributary.common.base.CachedStarts;
 import io.tributary.common.base.FittedRounds;
 import io.tributary.common.base.JobMethod;
@@ -211,6 +212,11 @@ public final class ScenarioRun {
     }
     if (rows != null && FittedContext.applies(stated, written.orElseThrow())) {
       stated = rows.fitContext(stated, workers == null ? 1 : workers, out, listener::warning);
+    }
+    if (BalancedRounds.areIn(stated) && !written.orElseThrow().states("server")) {
+      stated =
+          SimulationRules.fitBalanced(
+              stated, written.orElseThrow(), sites, scenario.dropout, scenario.cohort);
     }
     JobSpec fitted =
         SimulationRules.fit(

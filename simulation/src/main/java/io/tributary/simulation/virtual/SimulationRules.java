@@ -2,6 +2,9 @@ package io.tributary.simulation.virtual;
 
 import static io.tributary.common.config.UserErrorException.usage;
 
+import io.tributary.common.base.BalancedRounds;
+import io.tributary.common.base.StatedJob;
+import io.tributary.common.base.Submission;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
@@ -86,6 +89,33 @@ public final class SimulationRules {
     }
     requireReachable(fitted, asked, dropout);
     return fitted;
+  }
+
+  /** Fits the defaults of {@link BalancedRounds} to the scenario. Call it before {@link #fit}. */
+  public static JobSpec fitBalanced(
+      JobSpec job, StatedJob stated, int sites, double dropout, Integer cohort) {
+    int training =
+        cohort != null
+            ? cohort
+            : Math.min(job.round().cohort(), sites - ValidationJob.sites(job).size());
+    if (training > 0 && training != job.round().cohort()) {
+      job =
+          BalancedRounds.withRateFor(
+              job,
+              stated.states(Submission.QUORUM)
+                  ? Math.min(training, job.round().quorum())
+                  : training / 2 + 1);
+    }
+    if (dropout > 0 && dropout < 1 && !stated.states("round.max-attempts")) {
+      // A simulation ends at a failed round, and this job has four times the usual rounds.
+      int more = (int) Math.min(100, Math.ceil(StrictMath.log(0.25) / StrictMath.log(dropout)));
+      job =
+          Kinds.with(
+              job,
+              "round",
+              Kinds.with(job.round(), "max-attempts", job.round().maxAttempts() + more));
+    }
+    return job;
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.tributary.client.internal.consent;
 
 import io.tributary.common.algorithm.UpdateRules;
+import io.tributary.common.base.BalancedRounds;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.exchange.Exchanges;
@@ -59,7 +60,10 @@ public final class FileDigests {
   private static Optional<JobSpec> withSites(JobSpec job, int cohort, int quorum) {
     return cohort > job.round().cohort()
         ? Optional.empty()
-        : valid(() -> job.with(job.seed(), job.rounds(), job.round().withCohort(cohort, quorum)));
+        : valid(
+            () ->
+                BalancedRounds.withRateFor(job, quorum)
+                    .with(job.seed(), job.rounds(), job.round().withCohort(cohort, quorum)));
   }
 
   /** In masked fine-tuning, the default bound of a site's weight halves as the cohort doubles. */

@@ -99,7 +99,7 @@ final class OpenCohort {
         .thenApply(
             again ->
                 losesASite(answers, again)
-                    ? Submission.withCohort(draft, draft.round().cohort(), highest)
+                    ? submission.withCohort(draft, draft.round().cohort(), highest)
                     : lower);
   }
 
@@ -109,7 +109,7 @@ final class OpenCohort {
     int counted = present >= MIN_PRESENT ? present : present + away;
     int quorum =
         submission.openKeys().contains(Submission.QUORUM) ? Math.max(min, counted / 2 + 1) : min;
-    return Submission.withCohort(job, cohort, Math.min(cohort, quorum));
+    return submission.withCohort(job, cohort, Math.min(cohort, quorum));
   }
 
   static boolean losesASite(Map<String, Willingness> before, Map<String, Willingness> after) {

@@ -337,7 +337,7 @@ public final class ServedJobs implements Jobs {
       return add(given, ownUser());
     }
     JobRow row = known.get();
-    Submission settled = given.settledAs(row.spec().round()).withRounds(row.spec().rounds());
+    Submission settled = given.settledAs(row.spec().round()).withRoundsOf(row.spec());
     JobSpec job = settled.job();
     List<JobSpec> fallbacks = settled.fallbacks().stream().map(StatedTimes::unmarked).toList();
     if (!fallbacks.contains(row.spec())

@@ -160,7 +160,7 @@ final class SharedDefaults {
     if (found.isEmpty()) {
       return Optional.empty();
     }
-    Submission settled = submission.settledAs(found.get().round()).withRounds(found.get().rounds());
+    Submission settled = submission.settledAs(found.get().round()).withRoundsOf(found.get());
     List<JobSpec> known = allKnownToAll(settled);
     JobSpec chosen = known.contains(found.get()) ? found.get() : known.get(0);
     if (!chosen.equals(row.spec())) {
@@ -232,7 +232,7 @@ final class SharedDefaults {
         .thenCompose(
             before -> {
               Submission sized =
-                  submission.withRounds(FittedRounds.of(draft, before.largestSite()).rounds());
+                  submission.withRoundsOf(FittedRounds.of(draft, before.largestSite()));
               return ask.apply(choice(sized))
                   .thenApply(
                       after ->

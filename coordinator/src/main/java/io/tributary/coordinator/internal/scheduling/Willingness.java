@@ -21,7 +21,7 @@ enum Willingness {
   DECLINES;
 
   private static final Pattern LIMITS =
-      Pattern.compile("policy\\.(jobs|max-bytes|max-steps-per-task)");
+      Pattern.compile("policy\\.(jobs|max-rounds|max-bytes|max-steps-per-task)");
 
   static Willingness of(CheckAnswer answer) {
     if (answer.getReason().isEmpty()) {
