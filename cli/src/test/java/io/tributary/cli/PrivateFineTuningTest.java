@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
@@ -117,11 +118,21 @@ class PrivateFineTuningTest {
 
   @Test
   void dpSgdFreezesAAndLowersItsRateInALongJob() throws IOException {
-    JobSpec brief = job("", "privacy: {" + DP_SGD + "}");
+    JobSpec brief = job("", "local: {steps: 10}, privacy: {" + DP_SGD + "}");
     assertThat(brief.model().tuning().freezesA()).isTrue();
     assertThat(job("", "local: {steps: 400}, privacy: {" + DP_SGD + "}").local().learningRate())
         .isEqualTo(brief.local().learningRate() / 2);
     assertThat(job("", "privacy: {masked: true}").model().tuning().freezesA()).isFalse();
+  }
+
+  @Test
+  void aLanguageModelsRateFallsWithEpsilonDownToAFloor() throws IOException {
+    for (var rate : Map.of(50.0, 0.02, 8.0, 0.02, 2.0, 0.01, 0.1, 0.007).entrySet()) {
+      JobSpec job =
+          job("", "privacy: {protect: record, delta: 1.0e-5, epsilon: " + rate.getKey() + "}");
+      assertThat(job.local().learningRate()).isEqualTo(rate.getValue());
+      assertThat(job.model().tuning().freezesA()).isTrue();
+    }
   }
 
   @Test
@@ -178,6 +189,19 @@ class PrivateFineTuningTest {
     JobSpec job = job("", "privacy: {" + DP_SGD + "}");
     assertThat(PrivateOutlook.warning(job, List.of(1L, 1L)).orElseThrow())
         .contains("only one record");
-    assertThat(PrivateOutlook.warning(job, List.of(1L, 300L))).isEmpty();
+  }
+
+  @Test
+  void aLanguageModelsSitesAreToldHowManyRecordsExactAnswersNeed() throws IOException {
+    JobSpec job = job("", "privacy: {protect: record, epsilon: 8, delta: 1.0e-5}");
+    JobSpec stricter = job("", "privacy: {protect: record, epsilon: 3, delta: 1.0e-5}");
+
+    assertThat(PrivateOutlook.warning(job, List.of(1L, 300L)).orElseThrow())
+        .contains("about 500 records", "largest site has only 300")
+        .doesNotContain("learn next to nothing");
+    assertThat(PrivateOutlook.warning(job, List.of(40L, 900L)).orElseThrow())
+        .contains("smallest site has only 40");
+    assertThat(PrivateOutlook.warning(job, List.of(600L, 900L))).isEmpty();
+    assertThat(PrivateOutlook.warning(stricter, List.of(600L, 900L))).isPresent();
   }
 }

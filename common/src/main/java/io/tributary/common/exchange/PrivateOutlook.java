@@ -1,17 +1,24 @@
 package io.tributary.common.exchange;
 
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Objective;
 import io.tributary.common.job.internal.PrivateScore;
 import io.tributary.common.privacy.Accountant;
+import java.math.BigDecimal;
+import java.math.MathContext;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 
 /** Tells from public sizes alone that a private job has too few records to learn from. */
 public final class PrivateOutlook {
   /** So many deviations of the noise must the records outweigh, and two for each class. */
   private static final int MIN_SIGNAL = 10;
+
+  /** The same for one site's exact answers: see docs/reference/fine-tuning-quality.md. */
+  private static final int MIN_SIGNAL_OF_ANSWERS = 750;
 
   private PrivateOutlook() {}
 
@@ -35,7 +42,7 @@ public final class PrivateOutlook {
                 * records.stream().mapToDouble(count -> (double) count * count).sum());
     List<String> classes = job.data().classNames();
     if (signal >= Math.max(MIN_SIGNAL, classes == null ? 0 : 2 * classes.size())) {
-      return Optional.empty();
+      return ofAnswers(job, records, Math.sqrt(2 * capacity / noise.order()));
     }
     long largest = Collections.max(records);
     return Optional.of(
@@ -46,5 +53,29 @@ public final class PrivateOutlook {
                 PrivateScore.isLanguage(job)
                     ? "A whole text file is one record: give each document its own file, or its own row of a table."
                     : "Give the sites more records, or raise privacy.epsilon."));
+  }
+
+  /**
+   * Each site adds its own noise and may have its own task, so a large one cannot stand in for it.
+   */
+  private static Optional<String> ofAnswers(
+      JobSpec job, Collection<Long> records, double signalOfRecord) {
+    long needed =
+        new BigDecimal(MIN_SIGNAL_OF_ANSWERS / signalOfRecord, new MathContext(1)).longValue();
+    if (job.objective() != Objective.LANGUAGE_MODEL
+        || job.model().base() == null
+        || Collections.min(records) >= needed) {
+      return Optional.empty();
+    }
+    boolean all = Collections.max(records) < needed;
+    long shown = all ? Collections.max(records) : Collections.min(records);
+    return Optional.of(
+        String.format(
+            Locale.ROOT,
+            "At epsilon %s, expect next to no exact answers for the task of a site with fewer than about %,d records, and the %s site has only %,d. The loss may fall all the same. Simulate the job on similar data before you spend a budget: see \"A private language model\" in docs/reference/fine-tuning-quality.md.",
+            job.privacy().epsilon(),
+            needed,
+            all ? "largest" : "smallest",
+            shown));
   }
 }

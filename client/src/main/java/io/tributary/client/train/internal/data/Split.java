@@ -5,7 +5,6 @@ import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.TrainingTask;
 import io.tributary.common.algorithm.LocalTraining;
-import io.tributary.common.base.BalancedRounds;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TableConfig;
@@ -15,7 +14,6 @@ import io.tributary.training.TrainingProgress;
 import io.tributary.training.TrainingResult;
 import io.tributary.training.examples.ContinuedExamples;
 import io.tributary.training.examples.ExampleSource;
-import io.tributary.training.examples.NovelTokens;
 import io.tributary.training.examples.UnitedExamples;
 import io.tributary.training.frozen.HeadVectors;
 import io.tributary.training.frozen.OwnClasses;
@@ -244,7 +242,7 @@ public sealed interface Split {
               task.weights(),
               examplesOf(task, local),
               local,
-              task.learningRate() * rateFactor(task.job()),
+              task.learningRate(),
               task.correction(),
               task.batchSeed(),
               progress,
@@ -254,13 +252,6 @@ public sealed interface Split {
     @Override
     public BitSet trainingClasses(JobSpec job) {
       return OwnClasses.among(job.model().textConfig(), examples.training(0, 0));
-    }
-
-    private double rateFactor(JobSpec job) {
-      return BalancedRounds.rateFactor(
-          job,
-          trainingCount(),
-          () -> NovelTokens.perAnswer(job.model().textConfig(), examples.training(0, 0)));
     }
 
     private ExampleSource examplesOf(TrainingTask task, LocalTraining local) {
