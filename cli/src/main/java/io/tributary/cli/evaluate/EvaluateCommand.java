@@ -117,7 +117,7 @@ final class EvaluateCommand extends Verb {
       names = "--answers",
       paramLabel = "N",
       description =
-          "Conversations: generate and score so many answers, drawn at random; 0 for none. Default: all, up to about "
+          "Conversations: generate and score so many answers, drawn at random. With 0, answer accuracy and three examples remain. Default: all, up to about "
               + GeneratedScores.TOKENS
               + " tokens.")
   private @Nullable Integer answers;

@@ -281,6 +281,11 @@ public final class ModelDirectory {
         throw failed(file + " has SHA-256 " + digest + ": the file was changed; " + FETCH_AGAIN);
       }
       return weights;
+    } catch (NoSuchFileException e) {
+      throw failed(
+          file
+              + " cannot be used, because it is gone: wait for the end of a job that still runs, or fetch the model again",
+          e);
     } catch (IOException e) {
       throw failed(file + " cannot be used (" + e.getMessage() + "): fetch the model again", e);
     }

@@ -78,8 +78,8 @@ public final class AnswerShares {
 
   private String legend() {
     return scored.rightAnswers().right() == 0
-        ? "No answer is right in every token. That is usual for prose, so judge prose by the loss. If answers must be exact, the model fails."
-        : "An answer is right if each of its tokens is the model's likeliest. Prose can be right in other words, so judge it by the loss.";
+        ? "No answer is right in every token. That is usual for prose, so judge prose by the loss. If answers must be exact, the model has not learned them."
+        : "An answer is right if each of its tokens is the model's likeliest. Prose can be right with different wording, so judge it by the loss.";
   }
 
   /** The table of the sites, and what it says. A test set has none. */

@@ -208,13 +208,22 @@ public final class BestRound {
     return Stream.of(
             kept(true)
                 .flatMap(record -> AnswerShares.of(record.heldOut()))
-                .map(AnswerShares::remark)
+                .map(shares -> shares.remark() + adviceOn(shares))
                 .orElse(null),
             earlierBest(),
             notConverged().map(why -> WARNING + why).orElse(null))
         .filter(Objects::nonNull)
         .reduce((one, other) -> one + "\n" + other)
         .orElse(null);
+  }
+
+  private String adviceOn(AnswerShares shares) {
+    return shares.warnings().isEmpty()
+            || job.rounds() == 0
+            || job.model().base() == null
+            || BalancedRounds.areIn(job)
+        ? ""
+        : "\nThis job has no balanced rounds, which help a small site: see Defaults of fine-tuning in docs/reference/jobs.md.";
   }
 
   /** Says that a model is the best checkpoint, if it is, and how it was chosen. */
