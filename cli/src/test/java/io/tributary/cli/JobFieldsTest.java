@@ -83,7 +83,7 @@ class JobFieldsTest {
   /** A job's keys, and the row that it has in the table of fine-tuning's defaults. */
   private record Case(String row, String keys) {
     ObjectNode stated() {
-      return yaml("name: notes\nrounds: 3\n" + keys);
+      return yaml("name: notes\n" + keys);
     }
   }
 

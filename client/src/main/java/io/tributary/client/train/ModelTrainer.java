@@ -12,7 +12,9 @@ import io.tributary.client.train.internal.data.Preparations;
 import io.tributary.client.train.internal.data.Split;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.analysis.SumsRefusedException;
+import io.tributary.common.base.BalancedRounds;
 import io.tributary.common.base.TunedDefaults;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.Exchanges;
@@ -398,7 +400,14 @@ public final class ModelTrainer implements LocalTrainer {
       Split split = split(job, data);
       LocalTraining local = TunedDefaults.atSite(job, split.trainingCount());
       TrainingResult result =
-          split.readyFor(local).train(engine, task, local, progress, control::checkNotCancelled);
+          split
+              .readyFor(local)
+              .train(
+                  engine,
+                  withOwnRate(task, split.trainingCount()),
+                  local,
+                  progress,
+                  control::checkNotCancelled);
       metrics.put(JobSpec.TRAINING_METRICS.get(0), result.meanLoss());
       return new LocalUpdate(
           job.modelConfig().layout().trainableDelta(task.weights(), result.parameters()),
@@ -409,6 +418,20 @@ public final class ModelTrainer implements LocalTrainer {
     } catch (UserErrorException e) {
       throw withoutFileName(job, e);
     }
+  }
+
+  private TrainingTask withOwnRate(TrainingTask task, int examples) {
+    JobSpec job = task.job();
+    double factor =
+        BalancedRounds.rateFactor(job, examples, () -> Datasets.of(job, data.get(0)).isProse());
+    if (factor == 1) {
+      return task;
+    }
+    double rate = factor * task.learningRate();
+    LocalTraining local =
+        Kinds.with(Kinds.with(job.local(), "learning-rate", rate), "final-learning-rate", rate);
+    return new TrainingTask(
+        job.withLocal(local), task.round(), task.site(), task.weights(), task.correction());
   }
 
   @Override

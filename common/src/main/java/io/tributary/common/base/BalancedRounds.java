@@ -6,7 +6,7 @@ import io.tributary.common.algorithm.ServerRules;
 import io.tributary.common.algorithm.UnweightedMean;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
-import java.util.function.DoubleSupplier;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -16,6 +16,9 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class BalancedRounds {
+  public static final String PROSE_NOTE =
+      "The job makes a few long rounds in place of balanced ones, because the sites' texts are prose. If answers must be exact, state rounds: 20.";
+
   static final int ROUNDS = 20;
 
   /** With fewer, momentum overshoots and has no time to come back. */
@@ -34,11 +37,6 @@ public final class BalancedRounds {
   /** Where all sites move alike, rates from 2 · (1 + momentum) on diverge. */
   private static final double MAX_SERVER_RATE = 2;
 
-  // Commands in JSON and diagnoses' codes have under 3 novel tokens in an answer, and MedQuAD over
-  // 10.
-  private static final double NOVEL_IN_FORMS = 5;
-  private static final double NOVEL_IN_PROSE = 10;
-
   private BalancedRounds() {}
 
   /** Whether a job has this form. */
@@ -47,6 +45,14 @@ public final class BalancedRounds {
         && TunedDefaults.spreadsPasses(job)
         && job.aggregation().equals(MEAN)
         && job.server().optimizer().equals(MOMENTUM);
+  }
+
+  /**
+   * Whether the job gives these rounds up if its sites have only prose, which does better in a few
+   * long ones.
+   */
+  public static boolean yieldToProse(StatedJob stated, JobSpec job) {
+    return areIn(job) && !stated.states("rounds") && !stated.states("server");
   }
 
   /**
@@ -69,10 +75,8 @@ public final class BalancedRounds {
    * Returns the factor on a site's learning rate. A small site reads its examples many times, which
    * teaches a form but overfits prose. So its steps shrink until they add up to two passes for
    * prose, and otherwise to {@link #SMALL_SITE_STEPS}.
-   *
-   * @param novelTokens how many of an answer's tokens can only be memorized
    */
-  public static double rateFactor(JobSpec job, long examples, DoubleSupplier novelTokens) {
+  public static double rateFactor(JobSpec job, long examples, BooleanSupplier prose) {
     if (!areIn(job)) {
       return 1;
     }
@@ -84,8 +88,6 @@ public final class BalancedRounds {
       return 1;
     }
     double forForms = FittedRounds.isFitted(job) ? Math.max(forProse, SMALL_SITE_STEPS) : steps;
-    double prose = (novelTokens.getAsDouble() - NOVEL_IN_FORMS) / (NOVEL_IN_PROSE - NOVEL_IN_FORMS);
-    return Math.min(
-        1, (forForms + Math.max(0, Math.min(1, prose)) * (forProse - forForms)) / steps);
+    return Math.min(1, (prose.getAsBoolean() ? forProse : forForms) / steps);
   }
 }

@@ -293,7 +293,7 @@ public final class FineTuningDefaults {
     if (noisy) {
       fill("rounds", 10, "default under DP-SGD");
     } else if (balancesRounds()) {
-      fill("rounds", BalancedRounds.ROUNDS, BALANCED + "; large sites get more");
+      fill("rounds", BalancedRounds.ROUNDS, BALANCED + "; large sites get more, and prose fewer");
     }
     fill(
         "rounds",

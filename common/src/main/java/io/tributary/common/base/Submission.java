@@ -148,6 +148,14 @@ public record Submission(
     }
   }
 
+  /** Returns it without {@link BalancedRounds}, if the sites' texts may decide that. */
+  public Optional<Submission> forProse() {
+    List<JobSpec> others = fallbacks.stream().filter(each -> !BalancedRounds.areIn(each)).toList();
+    return stated
+        .filter(keys -> BalancedRounds.yieldToProse(keys, job) && !others.isEmpty())
+        .map(any -> new Submission(others.get(0), others, openKeys, stated));
+  }
+
   /** The job, and then its fallbacks. */
   public List<JobSpec> choices() {
     return Stream.concat(Stream.of(job), fallbacks.stream()).toList();

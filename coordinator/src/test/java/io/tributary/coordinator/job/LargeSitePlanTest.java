@@ -76,11 +76,11 @@ class LargeSitePlanTest {
     JobSpec fitted = FittedRounds.of(job, FittedRounds.rounded(1L << bits));
     double steps = TunedDefaults.atSite(fitted, 14).steps() * (double) fitted.rounds();
 
-    assertThat(steps * BalancedRounds.rateFactor(fitted, 14, () -> 2)).isBetween(64.0, 80.0);
-    assertThat(steps * BalancedRounds.rateFactor(fitted, 14, () -> 40))
+    assertThat(steps * BalancedRounds.rateFactor(fitted, 14, () -> false)).isBetween(64.0, 80.0);
+    assertThat(steps * BalancedRounds.rateFactor(fitted, 14, () -> true))
         .as("two passes over prose")
         .isBetween(13.999, 14.001);
-    assertThat(BalancedRounds.rateFactor(fitted, 1L << bits, () -> 2)).isOne();
+    assertThat(BalancedRounds.rateFactor(fitted, 1L << bits, () -> false)).isOne();
     assertThat(examplesRead(fitted, 1L << bits)).isGreaterThanOrEqualTo(1L << bits);
   }
 }

@@ -200,13 +200,17 @@ public final class ScenarioRun {
     if (rows != null) {
       rows = rows.forRun(stated, partition, out, this::warn);
     }
+    SimulatedData dealt = rows == null ? data.runningText() : rows;
+    if (submission.forProse().isPresent() && isOnProse(stated, dealt, out)) {
+      stated = submission.forProse().orElseThrow().job();
+      listener.note(BalancedRounds.PROSE_NOTE);
+    }
     if (stated.sites() != null || stated.validationSites() != null) {
       Require.range("--sites", sites, 1, Partition.MAX_SITES);
       List<String> names =
-          (rows == null ? data.runningText() : rows)
-              .deal(stated, partition, sites, scenario.threads).keySet().stream()
-                  .map(SiteName::value)
-                  .toList();
+          dealt.deal(stated, partition, sites, scenario.threads).keySet().stream()
+              .map(SiteName::value)
+              .toList();
       NamedSites.requireValidationSites(stated, names);
       stated = NamedSites.among(stated, names, this::warn);
     }
@@ -227,7 +231,6 @@ public final class ScenarioRun {
             scenario.rounds,
             scenario.cohort,
             scenario.quorum);
-    SimulatedData dealt = rows == null ? data.runningText() : rows;
     if (scenario.rounds == null && FittedRounds.applies(written.orElseThrow(), fitted)) {
       fitted = withFittedRounds(fitted, dealt, out);
     }
@@ -250,6 +253,22 @@ public final class ScenarioRun {
         false,
         scenario.precision,
         scenario.functions);
+  }
+
+  private boolean isOnProse(JobSpec job, SimulatedData dealt, Path out) {
+    Require.range("--sites", data.sites(), 1, Partition.MAX_SITES);
+    Optional<Submission> begun =
+        BegunJobs.like(written.orElseThrow(), () -> JobReader.of(out.resolve("coordinator")));
+    if (begun.isPresent()) {
+      return !BalancedRounds.areIn(begun.get().job());
+    }
+    var sites = dealt.deal(job, data.partition(), data.sites(), scenario.threads);
+    JobSpec named =
+        NamedSites.among(
+            job, sites.keySet().stream().map(SiteName::value).toList(), warnedLater -> {});
+    return sites.entrySet().stream()
+        .filter(site -> ValidationJob.trainsAt(named, site.getKey().value()))
+        .allMatch(site -> Datasets.of(job, site.getValue().data().get()).isProse());
   }
 
   /** A run that has begun keeps its rounds, also one of an earlier release. */

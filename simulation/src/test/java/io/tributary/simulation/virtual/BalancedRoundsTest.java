@@ -15,7 +15,9 @@ import io.tributary.training.jobs.StatedJobs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -25,6 +27,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A language model's default job at four sites, from a file that was read as if there were two. */
 @Tag("slow")
 class BalancedRoundsTest extends Consortium {
+  private boolean exactAtA = true;
+
   @BeforeEach
   void writeDecoder() throws IOException {
     TransformerConfig config = new TransformerConfig(256, 8, 1, 2, 8, 16);
@@ -43,6 +47,15 @@ class BalancedRoundsTest extends Consortium {
   }
 
   private JobSpec ranAtAllSites() throws IOException {
+    // All sites have plain text, so the other answer is made on the wire.
+    passes =
+        passes.and(
+            (site, message) -> {
+              if (exactAtA && site.equals("a") && message.getCheckAnswer().hasProse()) {
+                message.getCheckAnswerBuilder().setProse(false);
+              }
+              return true;
+            });
     startCoordinator();
     SITES.subList(0, 4).forEach(this::start);
     time.advance(1_000);
@@ -72,6 +85,31 @@ class BalancedRoundsTest extends Consortium {
 
     assertThat(ranAtAllSites()).isEqualTo(earlier);
     assertThat(notes("job")).contains("takes earlier defaults");
+  }
+
+  @Test
+  void sitesWithOnlyProseGetAFewLongRounds() throws IOException {
+    exactAtA = false;
+
+    assertThat(ranAtAllSites()).isEqualTo(file("defaults: 0.3.0", 4));
+    assertThat(notes("job")).contains("texts are prose").doesNotContain("earlier defaults");
+  }
+
+  @Test
+  void aSiteThatGivesNoStatisticsDoesNotTellItsKindOfTexts() throws IOException {
+    policyOfD = SitePolicy.builder().statistics(false).build();
+    Set<String> told = new HashSet<>();
+    passes =
+        (site, message) -> {
+          if (message.getCheckAnswer().hasProse()) {
+            told.add(site);
+          }
+          return true;
+        };
+
+    ranAtAllSites();
+
+    assertThat(told).containsExactlyInAnyOrder("a", "b", "c");
   }
 
   @Test

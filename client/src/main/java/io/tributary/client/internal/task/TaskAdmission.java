@@ -28,6 +28,7 @@ import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.PrivateData;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.internal.data.Datasets;
+import io.tributary.common.base.BalancedRounds;
 import io.tributary.common.base.FittedRounds;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.config.Kinds;
@@ -45,6 +46,7 @@ import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.common.wire.TaskId;
+import io.tributary.common.wire.v1.CheckAnswer;
 import io.tributary.common.wire.v1.CheckRequest;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.Obstacle;
@@ -331,7 +333,7 @@ public final class TaskAdmission implements JobExaminer {
       Envelope.Builder answer =
           ClientMessages.checked(request.getId(), check, obstacle).toBuilder();
       if (check.refusal() == null || obstacle != Obstacle.OBSTACLE_OTHER) {
-        answer.getCheckAnswerBuilder().setRoughExamples(roughExamples(job, objection));
+        describeData(job, objection, answer.getCheckAnswerBuilder());
       }
       return Optional.of(answer.build());
     } catch (UserErrorException
@@ -343,25 +345,34 @@ public final class TaskAdmission implements JobExaminer {
     }
   }
 
-  /** Before a steward has approved, the size leaves only if the policy says so. */
-  private long roughExamples(JobSpec job, Optional<SiteConsent.Answer> objection) {
+  /**
+   * Before a steward has approved, the size and the kind of texts leave only if the policy says so.
+   */
+  private void describeData(
+      JobSpec job, Optional<SiteConsent.Answer> objection, CheckAnswer.Builder answer) {
     SitePolicy policy = datasets.policyFor(job);
     boolean tells =
-        objection.filter(answer -> answer.verdict() != Verdict.VERDICT_RESTS).isPresent()
+        objection.filter(said -> said.verdict() != Verdict.VERDICT_RESTS).isPresent()
             ? Boolean.TRUE.equals(policy.statistics())
             : PolicyChecks.givesStatistics(policy);
     if (!tells
         || !TunedDefaults.followsData(job)
         || account.governs(job)
         || objection(job).isPresent()) {
-      return 0;
+      return;
     }
     try {
-      return data.apply(job)
-          .map(own -> FittedRounds.rounded(Datasets.atSite(job, own, true).roughExamples()))
-          .orElse(0L);
+      data.apply(job)
+          .map(own -> Datasets.atSite(job, own, true))
+          .ifPresent(
+              own -> {
+                answer.setRoughExamples(FittedRounds.rounded(own.roughExamples()));
+                if (BalancedRounds.areIn(job)) {
+                  answer.setProse(own.isProse());
+                }
+              });
     } catch (TaskRefusedException toldByTheCheck) {
-      return 0;
+      // The answer has the reason already.
     }
   }
 

@@ -1,6 +1,7 @@
 package io.tributary.coordinator.internal.scheduling;
 
 import io.tributary.common.audit.Audit;
+import io.tributary.common.base.BalancedRounds;
 import io.tributary.common.base.FittedRounds;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.Kinds;
@@ -20,9 +21,11 @@ import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.store.StoredFallbacks;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -65,6 +68,7 @@ final class SharedDefaults {
   private final Map<String, Wait> waits = new HashMap<>(); // by run
   private final Map<String, CompletableFuture<JobSpec>> polls = new HashMap<>(); // by run
   private final Map<String, SortedSet<SiteName>> smallSites = new HashMap<>(); // by run
+  private final Set<String> onProse = new HashSet<>(); // runs
   private Poll.Asker poll = (job, sites) -> CompletableFuture.completedFuture(new Poll());
 
   SharedDefaults(
@@ -122,6 +126,7 @@ final class SharedDefaults {
   boolean release(JobRow row) {
     boolean wasPolled = polls.remove(row.runId()) != null;
     smallSites.remove(row.runId());
+    onProse.remove(row.runId());
     Wait wait = waits.remove(row.runId());
     if (wait == null) {
       return false;
@@ -160,6 +165,10 @@ final class SharedDefaults {
     if (found.isEmpty()) {
       return Optional.empty();
     }
+    if (onProse.contains(row.runId())) {
+      submission = submission.forProse().orElse(submission);
+      stored.keepNote(row, BalancedRounds.PROSE_NOTE);
+    }
     Submission settled = submission.settledAs(found.get().round()).withRoundsOf(found.get());
     List<JobSpec> known = allKnownToAll(settled);
     JobSpec chosen = known.contains(found.get()) ? found.get() : known.get(0);
@@ -183,7 +192,8 @@ final class SharedDefaults {
                   job,
                   any -> poll.ask(job, all -> true).thenApply(found -> noteSmallSites(row, found)));
       answer =
-          fitted(submission, ask)
+          forTexts(row, submission, ask)
+              .thenCompose(suited -> fitted(suited, ask))
               .thenCompose(
                   sized ->
                       mostAllowed(
@@ -219,6 +229,31 @@ final class SharedDefaults {
         .stated()
         .filter(keys -> FittedRounds.applies(keys, submission.job()))
         .isPresent();
+  }
+
+  /** Takes the job for prose where that suits, unless a site accepts only the job as it is. */
+  private CompletableFuture<Submission> forTexts(
+      JobRow row, Submission submission, Function<JobSpec, CompletableFuture<Poll>> ask) {
+    CompletableFuture<Submission> unchanged = CompletableFuture.completedFuture(submission);
+    Submission other = submission.forProse().orElse(null);
+    if (other == null) {
+      return unchanged;
+    }
+    return ask.apply(choice(submission))
+        .thenCompose(
+            before ->
+                !before.hasOnlyProse()
+                    ? unchanged
+                    : ask.apply(choice(other))
+                        .thenApply(
+                            after -> {
+                              if (OpenCohort.losesASite(
+                                  before.willingness(), after.willingness())) {
+                                return submission;
+                              }
+                              onProse.add(row.runId());
+                              return other;
+                            }));
   }
 
   /** Fits open rounds to the largest site, unless a site accepts only the job as it is. */

@@ -337,6 +337,9 @@ public final class Sites {
     }
     check.poll().willingness().put(site.value(), Willingness.of(answer));
     check.poll().sizes().put(site.value(), answer.getRoughExamples());
+    if (answer.hasProse()) {
+      check.poll().prose().put(site.value(), answer.getProse());
+    }
 
     check
         .answers()

@@ -25,6 +25,11 @@ final class ConversationData extends TextData {
   }
 
   @Override
+  public boolean isProse() {
+    return conversations.areProse();
+  }
+
+  @Override
   RecordExamples byRecord() {
     return conversations.examples(job);
   }
