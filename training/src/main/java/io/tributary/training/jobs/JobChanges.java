@@ -44,7 +44,8 @@ public final class JobChanges {
    * @param unset keys that are left out, so that they have their defaults; done first
    * @param set values by key, each as YAML
    * @param resolve resolves the edited keys as those of a file
-   * @param warn hears when the clone has to keep its source's defaults instead
+   * @param warn hears when the clone has to keep its source's defaults instead, or to lower a
+   *     stated cohort
    */
   public static Submission clone(
       Submission source,
@@ -73,11 +74,19 @@ public final class JobChanges {
     }
     try {
       StatedJob edited = stated.edited(unset, set, "--set", "the cloned job");
+      int statedCohort = edited.keys().at("/round/cohort").asInt();
       OlderClones.followSites(source.job(), edited.keys(), set.keySet());
-      return resolve.apply(
-          set.containsKey("model.from") || stated.continuedWeights() != null
-              ? StatedJobs.withCheckpoint(edited, Path.of(""))
-              : StatedJobs.withCheckpoint(edited, job -> imported(job, stated)));
+      Submission clone =
+          resolve.apply(
+              set.containsKey("model.from") || stated.continuedWeights() != null
+                  ? StatedJobs.withCheckpoint(edited, Path.of(""))
+                  : StatedJobs.withCheckpoint(edited, job -> imported(job, stated)));
+      if (edited.keys().at("/round/cohort").asInt() < statedCohort) {
+        warn.accept(
+            "The clone lowers round.cohort from %s to its %s sites."
+                .formatted(statedCohort, clone.job().round().cohort()));
+      }
+      return clone;
     } catch (UserErrorException asFile) {
       if (stated.pretrained() != null
           && set.keySet().stream().anyMatch(OF_CHECKPOINT.asMatchPredicate())) {
