@@ -49,6 +49,7 @@ class TableTutorialsIT {
   }
 
   @Test
+  @Tag("release")
   void theExperimentComparesFourSettingsOverTwoSeeds() throws Exception {
     assertThat(new Tutorial("simulate-an-experiment").run(directory))
         .contains("completed after 5 rounds", "partition=dirichlet:0.3 aggregation.rule=median");

@@ -113,6 +113,7 @@ class BalancedRoundsTest extends Consortium {
   }
 
   @Test
+  @Tag("release")
   void anOlderSiteTellsItsBoundOfRoundsOnlyByItsReason() throws IOException {
     passes =
         (site, message) -> {
