@@ -238,7 +238,10 @@ public final class BestRound {
                 : best.outcome().equals(Exchanges.SOLVED)
                     ? "the solved head, before round 1"
                     : "the initial model")
-            + (best.round() < latest.round() ? ". Later rounds are not in the model." : ".");
+            + (best.round() < latest.round() ? ". Later rounds are not in the model." : ".")
+            + (BalancedRounds.areIn(job)
+                ? " In balanced rounds each site counts alike, and with exact answers a later round wins unless clearly fewer are right."
+                : "");
     return Stream.concat(
             Stream.of(kept), otherScorers().map(how -> "Note that " + how + ".").stream())
         .toList();

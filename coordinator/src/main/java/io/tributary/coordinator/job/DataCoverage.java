@@ -2,6 +2,7 @@ package io.tributary.coordinator.job;
 
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.UnweightedMean;
+import io.tributary.common.base.BalancedRounds;
 import io.tributary.common.base.FittedRounds;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.TunedDefaults;
@@ -123,7 +124,11 @@ public final class DataCoverage {
   public Optional<String> openRounds(Supplier<Optional<StatedJob>> stated) {
     return TunedDefaults.followsData(job)
             && stated.get().filter(keys -> FittedRounds.applies(keys, job)).isPresent()
-        ? Optional.of("The job makes more and shorter rounds if a site turns out to be large.")
+        ? Optional.of(
+            "The job makes more and shorter rounds if a site turns out to be large."
+                + (BalancedRounds.areIn(job)
+                    ? " It makes fewer rounds and passes if the sites have only prose."
+                    : ""))
         : Optional.empty();
   }
 
