@@ -11,6 +11,9 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class DataCoverageTest {
+  /** The job that prose gets too. */
+  private static final String ONE_PASS = "defaults: 0.3.0";
+
   private static DataCoverage of(String keys) {
     String yaml = "{name: a, rounds: 10, model: {from: a}, %s}".formatted(keys);
     BaseModel base = new BaseModel("a", null, "0".repeat(64), 1, false, false);
@@ -44,8 +47,17 @@ class DataCoverageTest {
   }
 
   @Test
-  void byDefaultALargeSiteIsReadOnceAndASmallOneInEachRound() {
+  void balancedRoundsReadEverythingDespiteAMissedOne() {
     DataCoverage coverage = of("");
+    train(coverage, 1, Map.of("small", 30L));
+    train(coverage, 9, Map.of("large", 3_000L, "small", 30L));
+    assertThat(coverage.planned().orElseThrow()).startsWith("The job reads 6,160 examples");
+    assertThat(coverage.shortfalls()).isEmpty();
+  }
+
+  @Test
+  void inOnePassALargeSiteIsReadOnceAndASmallOneInEachRound() {
+    DataCoverage coverage = of(ONE_PASS);
     assertThat(coverage.planned().orElseThrow()).contains("at least once");
     train(coverage, 10, Map.of("large", 3_000L, "small", 30L));
     assertThat(coverage.planned())
@@ -56,7 +68,7 @@ class DataCoverageTest {
 
   @Test
   void aMissedRoundLeavesItsPartUnread() {
-    DataCoverage coverage = of("");
+    DataCoverage coverage = of(ONE_PASS);
     train(coverage, 1, Map.of("small", 30L));
     train(coverage, 9, Map.of("large", 3_000L, "small", 30L));
     assertThat(coverage.shortfalls()).singleElement().asString().startsWith("About 300 of 3,030");
@@ -72,7 +84,7 @@ class DataCoverageTest {
 
   @Test
   void aSampledCohortSaysWhatItWillMiss() {
-    DataCoverage coverage = of("round: {cohort: 1}");
+    DataCoverage coverage = of(ONE_PASS + ", round: {cohort: 1}");
     List.of("a", "b", "c", "d").forEach(site -> coverage.addSite(site, 1_000));
     assertThat(coverage.planned().orElseThrow()).contains("About 3,000 of them (75.0 %)");
   }
