@@ -197,11 +197,11 @@ class PrivateFineTuningTest {
     JobSpec stricter = job("", "privacy: {protect: record, epsilon: 3, delta: 1.0e-5}");
 
     assertThat(PrivateOutlook.warning(job, List.of(1L, 300L)).orElseThrow())
-        .contains("about 500 records", "largest site has only 300")
+        .contains("about 1,000 records", "largest site has only 300")
         .doesNotContain("learn next to nothing");
-    assertThat(PrivateOutlook.warning(job, List.of(40L, 900L)).orElseThrow())
+    assertThat(PrivateOutlook.warning(job, List.of(40L, 1_500L)).orElseThrow())
         .contains("smallest site has only 40");
-    assertThat(PrivateOutlook.warning(job, List.of(600L, 900L))).isEmpty();
-    assertThat(PrivateOutlook.warning(stricter, List.of(600L, 900L))).isPresent();
+    assertThat(PrivateOutlook.warning(job, List.of(1_200L, 1_500L))).isEmpty();
+    assertThat(PrivateOutlook.warning(stricter, List.of(1_200L, 1_500L))).isPresent();
   }
 }

@@ -18,7 +18,7 @@ public final class PrivateOutlook {
   private static final int MIN_SIGNAL = 10;
 
   /** The same for one site's exact answers: see docs/reference/fine-tuning-quality.md. */
-  private static final int MIN_SIGNAL_OF_ANSWERS = 750;
+  private static final int MIN_SIGNAL_OF_ANSWERS = 1_500;
 
   private PrivateOutlook() {}
 
