@@ -1,6 +1,5 @@
 package io.tributary.common.program;
 
-import io.tributary.common.analysis.SumFormat;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.HeadState;
 import io.tributary.common.exchange.NoisySchedule;
@@ -10,7 +9,7 @@ import io.tributary.common.head.Coefficients;
 import io.tributary.common.head.HeadShape;
 import io.tributary.common.head.HeadSolver;
 import io.tributary.common.head.NoisyHeadSolver;
-import io.tributary.common.head.NoisyHeadSums;
+import io.tributary.common.head.NoisyUpload;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.masks.SummedValues;
@@ -50,14 +49,12 @@ public record NoisyHeadProgram(JobSpec job) implements RoundProgram {
     return job.serverStateValues() + stateOf(newSolver()).length();
   }
 
-  public SumFormat format() {
-    return new SumFormat(maxSites());
+  public NoisyUpload upload() {
+    return new NoisyUpload(Exchanges.layer(job).shape(), maxSites());
   }
 
   private SummedValues values(boolean census) {
-    return new SummedValues(
-        format().masks(),
-        format().values(NoisyHeadSums.wordCount(Exchanges.layer(job).shape(), census)));
+    return new SummedValues(upload().masks(), upload().count(census));
   }
 
   /** Noise hides the difference of two sums, so each exchange takes whoever is there. */
@@ -100,8 +97,7 @@ public record NoisyHeadProgram(JobSpec job) implements RoundProgram {
       throws IOException {
     NoisyHeadSolver solver = newSolver();
     HeadShape shape = Exchanges.layer(job).shape();
-    long[] words =
-        step.isExchange() ? format().join(uploads.total().orElseThrow().sums()) : new long[0];
+    long[] total = step.isExchange() ? uploads.total().orElseThrow().sums() : new long[0];
     return new SolverCheckpoint(job, from, stateOf(solver))
         .advance(
             step,
@@ -111,9 +107,7 @@ public record NoisyHeadProgram(JobSpec job) implements RoundProgram {
             head ->
                 Coefficients.of(
                     shape,
-                    solver.next(
-                        head.toArray(),
-                        NoisyHeadSums.read(shape, step.stage().isCensus(), words))));
+                    solver.next(head.toArray(), upload().read(step.stage().isCensus(), total))));
   }
 
   private NoisyHeadSolver newSolver() {

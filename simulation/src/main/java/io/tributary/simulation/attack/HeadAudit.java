@@ -115,14 +115,19 @@ public final class HeadAudit {
                             .sum())
                 .toArray(),
             in);
+    return result(job, sigma, 1, right);
+  }
+
+  /** Compares the guesses with what the accountant allows, if so many sites each add this noise. */
+  static EpsilonAudit.Result result(JobSpec job, double sigma, int sites, int right) {
     double delta = Math.min(EpsilonAudit.MOST_DELTA, job.privacy().delta());
     int guesses = EpsilonAudit.GUESSES;
     return new EpsilonAudit.Result(
         sigma,
         1,
-        exchanges,
+        NoisySchedule.of(job).exchanges(),
         delta,
-        Accountant.epsilon(order -> planned.cost(sigma, order), delta),
+        Accountant.epsilon(order -> new HeadNoise(job).cost(sigma, order) / sites, delta),
         right,
         right,
         EpsilonAudit.bound(guesses, right, delta),

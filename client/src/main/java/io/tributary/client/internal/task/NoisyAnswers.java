@@ -94,10 +94,8 @@ final class NoisyAnswers {
             : NoisyHeadSums.weights(shape, counts, records, plan.sigma());
     return new Unpaid<>(
         new NoisyHeadProgram(job)
-            .format()
-            .split(
-                NoisyHeadSums.of(shape, order.stage().query(), noisy, records, sigma, byRow)
-                    .words()),
+            .upload()
+            .values(NoisyHeadSums.of(shape, order.stage().query(), noisy, records, sigma, byRow)),
         update -> {
           charge(
               SpendFile.Line.train(order.id(), plan.sigma(), 1, units, update.manifest().digest()));
