@@ -37,7 +37,7 @@ MISSING = {"", "?", "NA"}
 RIDGES = [10.0**power for power in range(-2, 6)]
 MIN_CATEGORY_ROWS = 20
 MAX_CATEGORIES = 200
-PRIVACY = "privacy: {protect: record, epsilon: 3, delta: 1.0e-5}\n"
+EPSILONS = {"private-50": 50, "private": 3}
 
 
 @dataclass(frozen=True)
@@ -64,7 +64,7 @@ TABLES = {
 COLUMNS = {
     "largest": "largest site alone",
     "linear": "our linear model",
-    "private": "at ε 3",
+    **{column: f"at ε {epsilon}" for column, epsilon in EPSILONS.items()},
     "trees": "our trees",
     "pooled-linear": "pooled linear",
     "pooled-boosting": "pooled boosting",
@@ -109,9 +109,9 @@ class Row:
         count, data = (1, [largest, "--sites", 1]) if column == "largest" else (len(self.sites), [self.data / "sites"])
         trees = ["--analysis", "trees", *(["--event", self.table.event] if self.table.event else [])] if column == "trees" else []
         self.tributary(folder, "job", "new", "--from", largest, "--label", self.table.label, "--sites", count, *trees, "--out", "job.yaml")
-        if column == "private":
+        if column in EPSILONS:
             with (folder / "job.yaml").open("a", encoding="utf-8") as job:
-                job.write("\n" + PRIVACY)
+                job.write(f"\nprivacy: {{protect: record, epsilon: {EPSILONS[column]}, delta: 1.0e-5}}\n")
         self.tributary(folder, "simulate", "--job", "job.yaml", "--data", *data, "--seed", seed, "--workers", self.options.cores, "--out", "run")
         self.tributary(folder, "predict", "--model", "run", "--data", self.data / "test.csv", "--out", "answers.csv")
         cells = [record[f"probability of {self.table.event}" if self.table.event else "prediction"] for record in read(folder / "answers.csv")]

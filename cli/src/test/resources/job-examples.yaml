@@ -143,6 +143,8 @@ local.gradient-clipping-norm:
   local: {learning-rate: 0.002, gradient-clipping-norm: 0.5, steps: 10}
 local.head:
   local: {learning-rate: 0.002, steps: 50, head: trained}
+local.head-version:
+  local: {learning-rate: 0.002, steps: 50, head-version: 2}
 local.learning-rate:
   local: {learning-rate: 0.002, steps: 10}
 local.learning-rate-schedule:

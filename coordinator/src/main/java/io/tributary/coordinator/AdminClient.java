@@ -13,6 +13,7 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.head.NoisyVersion;
 import io.tributary.common.history.Histories;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.job.JobSpec;
@@ -193,13 +194,26 @@ public final class AdminClient implements JobReader {
       try {
         JsonNode answer = post(path, body);
         if (!sent.equals(submission.job())) {
-          LoggerFactory.getLogger(AdminClient.class)
-              .warn(
-                  "The job takes earlier defaults for {}, because the coordinator is of an older release.",
-                  String.join(", ", submission.changedKeys(sent)));
+          warnOfEarlierDefaults(submission, sent);
         }
         return answer;
       } catch (UserErrorException e) {
+        if (Exchanges.noisyVersion(sent) == NoisyVersion.SECOND
+            && e.getMessage().matches("(?s).*(unknown key |local\\.head).*")) {
+          List<JobSpec> older =
+              submission.fallbacks().stream()
+                  .filter(
+                      job ->
+                          Exchanges.noisyVersion(job) == NoisyVersion.FIRST
+                              && !Exchanges.shareNoise(job))
+                  .toList();
+          if (!older.isEmpty()) {
+            warnOfEarlierDefaults(submission, older.get(0));
+            return offer(
+                path,
+                new Submission(older.get(0), older, submission.openKeys(), submission.stated()));
+          }
+        }
         if (sent.data().features() != null
             && e.getMessage()
                 .matches(
@@ -268,6 +282,13 @@ public final class AdminClient implements JobReader {
         body = sent.toJson();
       }
     }
+  }
+
+  private static void warnOfEarlierDefaults(Submission submission, JobSpec sent) {
+    LoggerFactory.getLogger(AdminClient.class)
+        .warn(
+            "The job takes earlier defaults for {}, because the coordinator is of an older release.",
+            String.join(", ", submission.changedKeys(sent)));
   }
 
   /** The fallbacks of a job that are older than what it runs with. */

@@ -14,6 +14,7 @@ import io.tributary.common.job.Objective;
 import io.tributary.common.job.internal.PrivateScore;
 import io.tributary.common.privacy.NoisySum;
 import io.tributary.common.privacy.SecretStream;
+import io.tributary.common.program.NoisyHeadProgram;
 import io.tributary.common.spill.LoopCheckpoint;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
@@ -171,6 +172,7 @@ public final class PrivateSteps {
     if (encodes) {
       model.trial(false);
     }
+    sums.shrink((double) new NoisyHeadProgram(job).upload().maxRecords() / records.length);
     return DoubleStream.concat(
             Arrays.stream(sums.withNoise(sigma, outer)), Arrays.stream(references))
         .toArray();

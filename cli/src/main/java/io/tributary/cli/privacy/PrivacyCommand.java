@@ -13,7 +13,6 @@ import io.tributary.client.PrivacyAccount;
 import io.tributary.client.SiteConfig;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.config.Checks;
-import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.NoisySchedule;
@@ -23,6 +22,7 @@ import io.tributary.common.privacy.Accountant;
 import io.tributary.common.tls.SiteName;
 import io.tributary.simulation.attack.EpsilonAudit;
 import io.tributary.simulation.attack.HeadAudit;
+import io.tributary.simulation.attack.SharedNoiseAudit;
 import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -247,19 +247,15 @@ public final class PrivacyCommand extends Noun {
     }
 
     /**
-     * Of a job with adapters and a noisy head it returns the head's audit, unless the adapters'
-     * fails.
+     * Audits the adapters, a site's noisy sums and the shared noise, as far as the job has them.
+     * Returns the first audit that fails, or the last.
      */
     private EpsilonAudit.Result audited(JobSpec stated) {
       Counted shown = new Counted();
       LiveLine.show(shown);
       if (!Exchanges.areAllOf(stated)) {
         EpsilonAudit.Result ofSteps =
-            new EpsilonAudit(
-                    Kinds.with(
-                        stated, "privacy", Kinds.with(stated.privacy(), "shared-noise", null)),
-                    values,
-                    new SecureRandom())
+            new EpsilonAudit(Exchanges.withOwnNoise(stated), values, new SecureRandom())
                 .run(
                     noise,
                     done ->
@@ -271,10 +267,16 @@ public final class PrivacyCommand extends Noun {
           return ofSteps;
         }
       }
-      return new HeadAudit(stated, values, new SecureRandom())
-          .run(
-              noise,
-              done -> shown.at("auditing: exchange", done, NoisySchedule.of(stated).exchanges()));
+      int exchanges = NoisySchedule.of(stated).exchanges();
+      boolean shared = Exchanges.shareNoiseSafely(stated);
+      EpsilonAudit.Result ofSite =
+          new HeadAudit(
+                  shared ? stated : Exchanges.withOwnNoise(stated), values, new SecureRandom())
+              .run(noise, done -> shown.at("auditing: exchange", done, exchanges));
+      return ofSite.refutes() || !shared
+          ? ofSite
+          : new SharedNoiseAudit(stated, new SecureRandom())
+              .run(noise, done -> shown.at("auditing the shared noise: exchange", done, exchanges));
     }
   }
 

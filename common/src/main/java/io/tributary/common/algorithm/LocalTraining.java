@@ -26,6 +26,7 @@ import java.util.TreeMap;
  * @param classWeights by which the training loss of a class's records is multiplied; default 1
  * @param head how a new head on a pretrained model, or a table's linear model, is fitted; null
  *     stands for trained
+ * @param headVersion of the method that solves a noisy head; null stands for 1
  */
 public record LocalTraining(
     Optimizer optimizer,
@@ -40,9 +41,42 @@ public record LocalTraining(
     Double proximalMu,
     SiteSteps siteSteps,
     Map<String, Double> classWeights,
-    Head head) {
+    Head head,
+    Integer headVersion) {
   /** Most optimizer steps of one round. */
   public static final int MAX_STEPS = 100_000_000;
+
+  /** With the first version of a noisy head. */
+  public LocalTraining(
+      Optimizer optimizer,
+      Double learningRate,
+      Double finalLearningRate,
+      Schedule learningRateSchedule,
+      Double weightDecay,
+      Double gradientClippingNorm,
+      Integer batchSize,
+      Integer epochs,
+      Integer steps,
+      Double proximalMu,
+      SiteSteps siteSteps,
+      Map<String, Double> classWeights,
+      Head head) {
+    this(
+        optimizer,
+        learningRate,
+        finalLearningRate,
+        learningRateSchedule,
+        weightDecay,
+        gradientClippingNorm,
+        batchSize,
+        epochs,
+        steps,
+        proximalMu,
+        siteSteps,
+        classWeights,
+        head,
+        null);
+  }
 
   /** With a head that is trained like all other tensors. */
   public LocalTraining(
@@ -191,6 +225,10 @@ public record LocalTraining(
     proximalMu = proximalMu == null ? 0.0 : proximalMu;
     Checks.range("local.proximal-mu", proximalMu, 0, 1_000);
     head = head == Head.TRAINED ? null : head; // older sites refuse a key that they do not know
+    if (headVersion != null) {
+      Checks.range("local.head-version", headVersion, 1, 2);
+      headVersion = head == Head.NOISY && headVersion > 1 ? headVersion : null;
+    }
     if (classWeights != null) {
       classWeights = Collections.unmodifiableMap(new TreeMap<>(classWeights));
       classWeights.forEach(
@@ -240,7 +278,8 @@ public record LocalTraining(
         mu,
         range,
         classWeights,
-        head);
+        head,
+        headVersion);
   }
 
   /** The learning rate of {@code round} (from 1) of {@code rounds}. */
@@ -271,6 +310,7 @@ public record LocalTraining(
     private SiteSteps siteSteps;
     private Map<String, Double> classWeights;
     private Head head;
+    private Integer headVersion;
 
     private Builder() {}
 
@@ -339,6 +379,11 @@ public record LocalTraining(
       return this;
     }
 
+    public Builder headVersion(Integer headVersion) {
+      this.headVersion = headVersion;
+      return this;
+    }
+
     /** Makes the record, with the checks of its constructor. */
     public LocalTraining build() {
       return new LocalTraining(
@@ -354,7 +399,8 @@ public record LocalTraining(
           proximalMu,
           siteSteps,
           classWeights,
-          head);
+          head,
+          headVersion);
     }
   }
 }

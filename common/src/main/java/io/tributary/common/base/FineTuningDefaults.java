@@ -10,6 +10,7 @@ import io.tributary.common.algorithm.SiteSteps;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
+import io.tributary.common.job.internal.PrivateScore;
 import io.tributary.common.job.internal.keys.DefaultsVersion;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.model.Architecture;
@@ -69,7 +70,8 @@ public final class FineTuningDefaults {
     ROUNDS_BY_SIZE(Release.F0BE87FC, Sites.ALL),
     SOLVED_TABLE(Release.F0BE87FC, Sites.NEWER),
     BALANCED_ROUNDS(Release.E80562DA, Sites.ALL),
-    PRIVATE_ANSWERS(Release.E80562DA, Sites.ALL);
+    PRIVATE_ANSWERS(Release.E80562DA, Sites.ALL),
+    NOISY_HEAD_2(Release.E80562DA, Sites.NEWER);
 
     /** The releases that read {@code model.from}, newest first. */
     public enum Release {
@@ -169,7 +171,7 @@ public final class FineTuningDefaults {
     if (stated.keys().at("/model/tuning/kind").asText().equals("head-only")) {
       keys.add("server");
       stated.keys().path("local").fieldNames().forEachRemaining(key -> keys.add("local." + key));
-      keys.remove("local.class-weights");
+      keys.removeAll(List.of("local.class-weights", "local.head-version"));
     }
     return keys.stream()
         .filter(stated::states)
@@ -224,12 +226,19 @@ public final class FineTuningDefaults {
                 .keys()
                 .path("local")
                 .propertyStream()
-                .anyMatch(key -> !Set.of("head", "class-weights").contains(key.getKey()));
+                .anyMatch(
+                    key -> !Set.of("head", "head-version", "class-weights").contains(key.getKey()));
     String why = "default under a noisy head";
     if (!tunesMore && !writes) {
       fill("model.tuning.kind", "head-only", why);
     }
     fill("rounds", tunes("head-only") ? 1 : 5, why);
+    if (stated.takes(NewDefault.NOISY_HEAD_2)) {
+      fill("local.head-version", 2, why);
+      if (tunes("head-only")) {
+        fill("data.held-out-share", PrivateScore.HELD_OUT_SHARE, why);
+      }
+    }
   }
 
   void fillModel(Pretrained.Tokens tokens) {

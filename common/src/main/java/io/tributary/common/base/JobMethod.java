@@ -6,6 +6,7 @@ import io.tributary.common.algorithm.Custom;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.exchange.HeadNoise;
 import io.tributary.common.head.LastLayer;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.keys.HeadObstacles;
@@ -30,7 +31,7 @@ public final class JobMethod {
           "a linear model that is solved "
               + (Exchanges.areNoisy(job)
                   ? "from noisy sums"
-                      + (Exchanges.shareNoise(job) ? ", whose noise the sites share" : "")
+                      + (Exchanges.shareNoiseSafely(job) ? ", whose noise the sites share" : "")
                   : Exchanges.continueHead(job)
                       ? "close to the earlier one"
                       : "as on pooled data"));
@@ -50,7 +51,7 @@ public final class JobMethod {
           tuning
               + (Exchanges.areAllOf(job) ? "" : " under DP-SGD,")
               + " with a head that is solved from noisy sums"
-              + (Exchanges.shareNoise(job) ? ", whose noise the sites share" : ""));
+              + (Exchanges.shareNoiseSafely(job) ? ", whose noise the sites share" : ""));
     }
     String head =
         Exchanges.continueHead(job)
@@ -89,6 +90,9 @@ public final class JobMethod {
           "The linear model is trained and not solved, which is weaker, because "
               + whyTrained(stated, job)
               + ".");
+    }
+    if (!Exchanges.shareNoiseSafely(job)) {
+      new HeadNoise(job).trust().ifPresent(lines::add);
     }
     TransformerConfig start = stated.start();
     if (start != null
@@ -181,11 +185,12 @@ public final class JobMethod {
             "the job trains nothing"),
         new Unused(
             Exchanges.areAllOf(job),
-            "local.(?!class-weights).*|server.*|update.*|round.over-selection",
+            "local.(?!class-weights|head-version).*|server.*|update.*|round.over-selection",
             (job.data().features() == null
                     ? "a head-only job with a solved head"
                     : "a solved model")
                 + " takes no steps and sends no updates"),
+        new Unused(!Exchanges.areNoisy(job), "local.head-version", "the job has no noisy head"),
         new Unused(
             Exchanges.areIn(job), "model.head.prior", "solving the head replaces its first biases"),
         new Unused(

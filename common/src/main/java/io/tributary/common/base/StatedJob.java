@@ -11,6 +11,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.YamlTree;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.head.ClassMatch;
+import io.tributary.common.head.NoisyVersion;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.keys.DefaultsVersion;
 import io.tributary.common.job.internal.keys.JobKeys;
@@ -134,7 +135,10 @@ public record StatedJob(
     StatedMarks.mark(job, key -> !isCopy());
     Map<String, String> reasons =
         TableDefaults.fillIn(
-            job, takes(NewDefault.SOLVED_TABLE) && impliedHead != Head.TRAINED, sites);
+            job,
+            takes(NewDefault.SOLVED_TABLE) && impliedHead != Head.TRAINED,
+            takes(NewDefault.NOISY_HEAD_2) ? NoisyVersion.SECOND : NoisyVersion.FIRST,
+            sites);
     return new Resolved(this, JobKeys.job(job, source), reasons);
   }
 

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.util.RawValue;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
@@ -58,7 +59,8 @@ public record Submission(
           || !Objects.equals(other.study(), job.study())
           || !Objects.equals(other.validationSites(), job.validationSites())
           || !other.namedSites().equals(job.namedSites())
-          || !Objects.equals(other.privacy(), job.privacy())) {
+          || Stream.of(job, Exchanges.withOwnNoise(job))
+              .noneMatch(allowed -> Objects.equals(other.privacy(), allowed.privacy()))) {
         throw UserErrorException.usage(
             "fallbacks are for a job with a base model or a table, and must keep its name, study, sites and privacy: leave them out");
       }

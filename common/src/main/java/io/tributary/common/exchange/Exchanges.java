@@ -2,7 +2,9 @@ package io.tributary.common.exchange;
 
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.head.HeadShape;
 import io.tributary.common.head.LastLayer;
+import io.tributary.common.head.NoisyVersion;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TuningRules;
 
@@ -41,7 +43,23 @@ public final class Exchanges {
         || (areNoisy(job) && job.model().initialWeights() != null);
   }
 
-  /** Whether each site adds only a part of that noise. */
+  public static NoisyVersion noisyVersion(JobSpec job) {
+    return job.local().headVersion() == null ? NoisyVersion.FIRST : NoisyVersion.SECOND;
+  }
+
+  /** Whether the job's first head is all zeros, so that its loss is known without any record. */
+  public static boolean beginWithAGuess(JobSpec job) {
+    return noisyVersion(job) == NoisyVersion.SECOND
+        && job.model().initialWeights() == null
+        && layer(job).shape().loss() != HeadShape.Loss.SQUARED;
+  }
+
+  /** Whether sites may add only a part of the noise, because only each value's total opens. */
+  public static boolean shareNoiseSafely(JobSpec job) {
+    return shareNoise(job) && noisyVersion(job) == NoisyVersion.SECOND;
+  }
+
+  /** Whether the job asks each site to add only a part of the noise. */
   public static boolean shareNoise(JobSpec job) {
     return job.privacy() != null && job.privacy().sharedNoise() != null;
   }
@@ -64,6 +82,13 @@ public final class Exchanges {
   /** Returns the job with a head that is trained. */
   public static JobSpec without(JobSpec job) {
     return areIn(job) ? job.withLocal(Kinds.with(job.local(), "head", null)) : job;
+  }
+
+  /** Returns the job in which each site adds all its noise itself. */
+  public static JobSpec withOwnNoise(JobSpec job) {
+    return shareNoise(job)
+        ? Kinds.with(job, "privacy", Kinds.with(job.privacy(), "shared-noise", null))
+        : job;
   }
 
   public static LastLayer layer(JobSpec job) {

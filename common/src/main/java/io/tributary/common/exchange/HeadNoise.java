@@ -82,6 +82,11 @@ public record HeadNoise(JobSpec job) {
 
   /** States both epsilons of a job that shares its noise. */
   public Optional<String> trust() {
+    if (Exchanges.shareNoise(job) && !Exchanges.shareNoiseSafely(job)) {
+      return Optional.of(
+          "The job asks for shared noise without local.head-version: 2, which is not safe. So an upgraded site adds all its noise itself, and the model states epsilon %s."
+              .formatted(epsilonWithoutTrust()));
+    }
     return sharers() == 1
         ? Optional.empty()
         : Optional.of(
@@ -91,9 +96,12 @@ public record HeadNoise(JobSpec job) {
 
   /** Returns the epsilon of any private job in a few words. */
   public String epsilonText() {
+    boolean trusts = Exchanges.shareNoiseSafely(job);
     return "epsilon "
-        + BigDecimal.valueOf(job.privacy().epsilon()).stripTrailingZeros().toPlainString()
-        + (sharers() == 1
+        + BigDecimal.valueOf(trusts ? job.privacy().epsilon() : epsilonWithoutTrust())
+            .stripTrailingZeros()
+            .toPlainString()
+        + (!trusts
             ? ""
             : " with trust in the sites that share the noise, and "
                 + epsilonWithoutTrust()

@@ -9,7 +9,7 @@ import io.tributary.common.job.JobSpec;
  */
 public record NoisySchedule(int exchanges, int adapterRounds) {
   /** The census costs as much as so many other exchanges. */
-  public static final int CENSUS_UNITS = 4;
+  public static final int CENSUS_UNITS = NoisyHeadSolver.CENSUS_UNITS;
 
   private static final int EXCHANGES = 32;
 

@@ -34,7 +34,8 @@ public record Stage(
     CENTRE,
     SCALE,
     BIAS,
-    UNBIASED_GRADIENT
+    UNBIASED_GRADIENT,
+    SPREAD
   }
 
   public static Stage training(int round) {
@@ -90,6 +91,7 @@ public record Stage(
           case KIND_SCALE -> Kind.SCALE;
           case KIND_BIAS -> Kind.BIAS;
           case KIND_UNBIASED_GRADIENT -> Kind.UNBIASED_GRADIENT;
+          case KIND_SPREAD -> Kind.SPREAD;
           case KIND_UNSPECIFIED, UNRECOGNIZED ->
               throw new ProtocolException("the stage of a task is unknown");
         };

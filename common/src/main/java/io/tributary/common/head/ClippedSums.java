@@ -19,7 +19,10 @@ public final class ClippedSums {
   static final double CENSUS_POSITION = 0.6;
   private static final double CENSUS_TARGETS = 0.8;
 
-  private static final double GRADIENT_NORM = 0.3;
+  // The squares have this norm, and the root of an error has at most 0.4.
+  private static final double SQUARES = 0.915;
+  static final double ROOT_OF_ERROR = 0.2;
+  private static final double MAX_ERROR = 4;
 
   /** Most classes get far less of a record than the noise adds, and skipping them saves time. */
   private static final double NEGLIGIBLE = 1e-5;
@@ -43,11 +46,11 @@ public final class ClippedSums {
     this.standardization = standardization;
     this.head = Dense.extended(head);
     this.atCentre = shape.logits(head, standardization.centre);
-    this.clippingNorm = clippingNorm(shape, tags, query);
+    this.clippingNorm = clippingNorm(shape, tags, query, standardization.gradientNorm);
     this.rows =
         switch (query) {
           case CENSUS -> new double[1][shape.width() + 1 + shape.outputs()];
-          case CENTRE -> new double[1][shape.width() + 1];
+          case CENTRE, SPREAD -> new double[1][shape.width() + 1];
           case SCALE -> new double[1][MULTIPLES.size()];
           case GRADIENT, UNBIASED_GRADIENT -> new double[shape.outputs()][shape.width() + 1];
           case BIAS -> new double[1][2 * shape.outputs()];
@@ -66,11 +69,12 @@ public final class ClippedSums {
    * A record's part is divided by this, or by its norm if that is larger. One class's residual is
    * never clipped for the biases, which keeps the risks true.
    */
-  static double clippingNorm(HeadShape shape, boolean tags, NoisyQuery query) {
-    double error = tags ? 3 : shape.loss() == HeadShape.Loss.SQUARED ? 2 : 1;
+  static double clippingNorm(HeadShape shape, boolean tags, NoisyQuery query, double ofGradient) {
+    double error =
+        tags ? 3 : shape.loss() == HeadShape.Loss.SQUARED ? Math.max(2, ofGradient * 4 / 3) : 1;
     return switch (query) {
-      case CENSUS, CENTRE, UNBIASED_GRADIENT -> 1;
-      case GRADIENT -> GRADIENT_NORM;
+      case CENSUS, CENTRE, UNBIASED_GRADIENT, SPREAD -> 1;
+      case GRADIENT -> ofGradient;
       case SCALE -> error;
       case BIAS -> Math.sqrt(2) * error;
     };
@@ -98,7 +102,8 @@ public final class ClippedSums {
   /** Clips a record as a whole, and adds it. One whose norm is not finite adds nothing. */
   public void add(HeadRecord record) {
     int count = record.vectors().size();
-    boolean describes = query == NoisyQuery.CENSUS || query == NoisyQuery.CENTRE;
+    boolean describes =
+        query == NoisyQuery.CENSUS || query == NoisyQuery.CENTRE || query == NoisyQuery.SPREAD;
     double weight = describes ? 1 : Math.min(1, Math.abs(record.weight()));
     if (count == 1) { // the norm of an outer product needs no matrix
       Product part = part(record.vectors().get(0), record.targets().get(0));
@@ -142,6 +147,7 @@ public final class ClippedSums {
     return switch (query) {
       case CENSUS -> new Product(census(vector, targets));
       case CENTRE -> new Product(position(vector));
+      case SPREAD -> new Product(spread(vector, targets));
       case SCALE -> new Product(errors(vector, targets));
       case GRADIENT ->
           new Product(residuals(logits(vector), targets), standardization.apply(vector));
@@ -171,6 +177,18 @@ public final class ClippedSums {
     Arrays.setAll(values, i -> DIRECTION * values[i] / distance);
     values[shape.width()] =
         LOG_DISTANCE * Dense.within(Math.log(distance / standardization.scale), 1);
+    return values;
+  }
+
+  private double[] spread(float[] vector, float[] targets) {
+    double[] values = standardization.apply(vector);
+    Arrays.setAll(values, i -> i < shape.width() ? values[i] * values[i] : 0);
+    double length = Math.sqrt(Dense.squares(values));
+    Arrays.setAll(values, i -> SQUARES * values[i] / length);
+    if (shape.loss() == HeadShape.Loss.SQUARED) {
+      double error = Math.abs(residuals(logits(vector), targets)[0]);
+      values[shape.width()] = ROOT_OF_ERROR * Math.sqrt(Math.min(MAX_ERROR, error));
+    }
     return values;
   }
 
@@ -221,6 +239,13 @@ public final class ClippedSums {
     double unusedLoss = shape.predict(logits, targets);
     Arrays.setAll(logits, i -> logits[i] - targets[i]);
     return logits;
+  }
+
+  /** Multiplies the sums by a public factor, unless that would enlarge them. */
+  public void shrink(double factor) {
+    for (double[] row : rows) {
+      Arrays.setAll(row, i -> Math.min(1, factor) * row[i]);
+    }
   }
 
   /** Returns the sums before their noise. They must never leave. */

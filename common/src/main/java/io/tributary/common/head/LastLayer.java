@@ -6,6 +6,7 @@ import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.FloatFile;
+import io.tributary.common.tensor.Initializer;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
 import java.io.IOException;
@@ -108,6 +109,18 @@ public final class LastLayer {
                 && !tensor.equals(bias)
                 && !added.contains(tensor.name())
                 && !tensor.name().startsWith(ModelTensors.POOLER));
+  }
+
+  /** Returns a layout whose initial weights have zeros in this layer. */
+  public Layout zeroed() {
+    Layout.Builder zeroed = Layout.builder();
+    for (TensorSpec tensor : layout.tensors()) {
+      zeroed.add(
+          tensor.name(),
+          tensors().contains(tensor.name()) ? new Initializer.Zeros() : tensor.initializer(),
+          tensor.shape().toArray(Integer[]::new));
+    }
+    return zeroed.build();
   }
 
   /** Returns the coefficients in a model's parameters. */

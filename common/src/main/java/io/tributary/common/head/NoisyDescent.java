@@ -3,6 +3,7 @@ package io.tributary.common.head;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** Gradient descent whose rate follows from the noise, so that no budget goes into trying rates. */
 final class NoisyDescent {
@@ -18,9 +19,11 @@ final class NoisyDescent {
 
   private final float[] velocity;
   private final float[] previous;
+  private final @Nullable MeasuredRate measured;
   private double caution = 1;
 
-  NoisyDescent(HeadShape shape) {
+  NoisyDescent(HeadShape shape, NoisyVersion version) {
+    this.measured = version == NoisyVersion.FIRST ? null : new MeasuredRate(shape);
     this.shape = shape;
 
     this.records = new float[shape.outputs()];
@@ -33,6 +36,9 @@ final class NoisyDescent {
     caution = fields.real(caution);
     for (float[] values : List.of(records, variances, velocity, previous)) {
       fields.floats(values);
+    }
+    if (measured != null) {
+      measured.store(fields);
     }
   }
 
@@ -59,28 +65,37 @@ final class NoisyDescent {
    * stable, as at large sites, momentum makes up for it.
    *
    * @param logitNoise the deviation that the step's noise may add to a logit
-   * @param stable the highest rate for the mean gradient
+   * @param guess of the highest stable rate for the mean gradient
    */
-  float[] step(NoisyHeadSums sums, double logitNoise, double stable, NoisyClasses classes) {
+  float[] step(
+      NoisyHeadSums sums, double logitNoise, double guess, NoisyClasses classes, int stepsLeft) {
     float[] step = new float[shape.size()];
     for (int i = 0; i < step.length; i++) {
       step[i] = (float) sums.values[i];
     }
-    if (Dense.dot(step, previous)
-        < -Math.sqrt(Dense.dot(step, step) * Dense.dot(previous, previous)) / 2) {
+    boolean knowsCurvature = measured != null && measured.measure(sums, previous, guess / caution);
+    if (!knowsCurvature
+        && Dense.dot(step, previous)
+            < -Math.sqrt(Dense.dot(step, step) * Dense.dot(previous, previous)) / 2) {
       caution *= 2; // the gradient has turned round, so the last step was too long
     }
     System.arraycopy(step, 0, previous, 0, step.length);
+    double stable = measured == null ? guess : guess * measured.factor();
+    boolean limited = false;
 
     for (int row = 0; row < records.length; row++) {
       double wanted = classes.rate(row) * logitNoise / Math.sqrt(variances[row]);
       double rate =
           Math.min(wanted, Math.min(1, classes.rate(row)) * stable / records[row]) / caution;
+      limited |= rate < wanted / caution;
       double momentum = Math.min(MAX_MOMENTUM, 1 - rate / wanted);
       for (int i = shape.row(row); i <= shape.bias(row); i++) {
         velocity[i] = (float) (momentum * velocity[i] - rate * step[i]);
         step[i] = (float) (momentum * velocity[i] - rate * step[i]);
       }
+    }
+    if (measured != null) {
+      measured.took(step, sums, limited, stepsLeft);
     }
     return step;
   }

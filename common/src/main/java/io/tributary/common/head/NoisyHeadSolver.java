@@ -11,13 +11,16 @@ import java.util.stream.IntStream;
  * Solves a head from noisy sums, in a fixed number of exchanges. See docs/design/private-head.md.
  *
  * <pre>
- * CENSUS ─► CENTRE, while far off ─► SCALE, given a start ─► GRADIENT … ─► BIAS, SCALE, BIAS
+ * CENSUS ─► CENTRE, while far off ─► SCALE, given a start ─► SPREAD ─► GRADIENT … ─► BIAS, SCALE, BIAS
  * </pre>
  */
 public final class NoisyHeadSolver {
   /** The last exchanges, which undo what clipping has done to the probabilities. */
   public static final List<NoisyQuery> CALIBRATION =
       List.of(NoisyQuery.BIAS, NoisyQuery.SCALE, NoisyQuery.BIAS);
+
+  /** The census costs as much as so many other exchanges. */
+  public static final int CENSUS_UNITS = 4;
 
   private static final int MAX_CENTRINGS = 6;
 
@@ -30,9 +33,7 @@ public final class NoisyHeadSolver {
   /** With more records of each class, a head fits them no better than new ones. */
   private static final double OVERFITTED_RECORDS = 100;
 
-  // Clipping costs more than it gains if a class has this share, or if the shares' noise is so
-  // slight.
-  private static final double DOMINANT = 0.75;
+  /** Clipping costs more than it gains if the noise of the classes' shares is so slight. */
   private static final double SLIGHT_NOISE = 0.002;
 
   /** Clipped gradients fit a median, which for a skewed number is about so far from the mean. */
@@ -44,6 +45,8 @@ public final class NoisyHeadSolver {
   private final boolean tags;
   private final boolean continues;
   private final int exchanges;
+  private final NoisyVersion version;
+  private final NoisySettings settings;
   private final NoisyDescent descent;
   private final NoisyClasses classes;
   private final float[] centre;
@@ -55,12 +58,15 @@ public final class NoisyHeadSolver {
   private int done;
 
   /** A solver that continues starts from the model's own head. */
-  public NoisyHeadSolver(HeadShape shape, boolean tags, boolean continues, int exchanges) {
+  public NoisyHeadSolver(
+      HeadShape shape, boolean tags, boolean continues, int exchanges, NoisyVersion version) {
     this.shape = shape;
     this.tags = tags;
     this.continues = continues;
     this.exchanges = exchanges;
-    this.descent = new NoisyDescent(shape);
+    this.version = version;
+    this.settings = new NoisySettings(shape, tags, version);
+    this.descent = new NoisyDescent(shape, version);
     this.classes = new NoisyClasses(shape.outputs());
     this.centre = new float[shape.width()];
     this.means = new float[shape.outputs()];
@@ -78,6 +84,9 @@ public final class NoisyHeadSolver {
     }
     descent.store(fields);
     classes.store(fields);
+    if (version == NoisyVersion.SECOND) {
+      settings.store(fields);
+    }
   }
 
   /**
@@ -99,13 +108,14 @@ public final class NoisyHeadSolver {
   }
 
   public Standardization standardization() {
-    return new Standardization(shape, centre.clone(), scale);
+    return settings.standardization(centre, scale);
   }
 
   /** Takes the total for the offered head, and returns the next head. */
   public float[] next(float[] offered, NoisyHeadSums sums) {
     float[] head = offered.clone();
-    int calibrated = ++done - (exchanges - CALIBRATION.size());
+    List<NoisyQuery> calibration = settings.calibration();
+    int calibrated = ++done - (exchanges - calibration.size());
     NoisyQuery following = gradient;
     descent.observe(sums);
     classes.observe(sums);
@@ -115,45 +125,31 @@ public final class NoisyHeadSolver {
         following = centreOrStart(head, sums, ClippedSums.CENSUS_POSITION);
       }
       case CENTRE -> following = centreOrStart(head, sums, 1);
-      case SCALE -> standardization().multiply(head, bestMultiple(sums, calibrated > 0));
-      case GRADIENT, UNBIASED_GRADIENT ->
-          standardization()
-              .add(
-                  head,
-                  descent.step(sums, logitNoise() / Math.sqrt(exchanges), stableRate(), classes));
+      case SCALE -> {
+        standardization().multiply(head, bestMultiple(sums, calibrated > 0));
+        following = afterStart();
+      }
+      case SPREAD -> settings.fitToSpread(sums);
+      case GRADIENT, UNBIASED_GRADIENT -> standardization().add(head, step(sums, -calibrated));
       case BIAS -> correctBiases(head, sums);
     }
-    query = calibrated >= 0 && done < exchanges ? CALIBRATION.get(calibrated) : following;
+    query = calibrated >= 0 && done < exchanges ? calibration.get(calibrated) : following;
     return head;
   }
 
-  /**
-   * Returns the noise that all steps together may add to a logit. More classes need wider margins,
-   * and a trained head has more to lose.
-   */
-  private double logitNoise() {
-    return (continues ? 0.5 : 1)
-        * switch (shape.loss()) {
-          case SOFTMAX -> (tags ? 0.85 : 0.65) * Math.sqrt(StrictMath.log(shape.outputs()));
-          case LOGISTIC -> 0.65;
-          case SQUARED -> 0.2;
-        };
+  private NoisyQuery afterStart() {
+    return settings.measuresSpread() ? NoisyQuery.SPREAD : gradient;
   }
 
-  /** Above about this rate, steps overshoot. Where one class dominates, the loss is flatter. */
-  private double stableRate() {
-    return switch (shape.loss()) {
-      case SOFTMAX ->
-          tags
-              ? 6
-              : 6
-                  * shape.outputs()
-                  * (gradient == NoisyQuery.GRADIENT
-                      ? 1
-                      : Math.max(2, Math.min(8, 0.5 / (1 - largestShare()))));
-      case LOGISTIC -> 24;
-      case SQUARED -> 3;
-    };
+  private float[] step(NoisyHeadSums sums, int stepsLeft) {
+    double logitNoise =
+        (continues ? 0.5 : 1) * settings.logitNoise(); // a trained head has more to lose
+    return descent.step(
+        sums,
+        logitNoise / Math.sqrt(exchanges),
+        settings.stableRate(gradient, largestShare()),
+        classes,
+        stepsLeft);
   }
 
   private double largestShare() {
@@ -184,8 +180,11 @@ public final class NoisyHeadSolver {
     }
     if (shape.loss() == HeadShape.Loss.SOFTMAX
         && !tags
-        && (largestShare() > DOMINANT || noise < SLIGHT_NOISE * even)) {
+        && (largestShare() > NoisySettings.DOMINANT || noise < SLIGHT_NOISE * even)) {
       gradient = NoisyQuery.UNBIASED_GRADIENT;
+    }
+    if (version == NoisyVersion.SECOND) {
+      settings.fitToCensus(census, exchanges, largestShare());
     }
     readNames(census.references);
   }
@@ -239,7 +238,7 @@ public final class NoisyHeadSolver {
     } else if (shape.loss() != HeadShape.Loss.SQUARED) {
       startAddedClasses(head);
     }
-    return continues || Dense.dot(names, names) > 0 ? NoisyQuery.SCALE : gradient;
+    return continues || Dense.dot(names, names) > 0 ? NoisyQuery.SCALE : afterStart();
   }
 
   private void startAddedClasses(float[] head) {
@@ -280,7 +279,7 @@ public final class NoisyHeadSolver {
         calibrates || continues
             ? OVERFIT
                 * Math.min(sums.records(), OVERFITTED_RECORDS * means.length)
-                / ClippedSums.clippingNorm(shape, tags, NoisyQuery.SCALE)
+                / settings.clippingNorm(NoisyQuery.SCALE)
             : 0;
     double best = 1;
     double lowest = Double.POSITIVE_INFINITY;
@@ -313,7 +312,7 @@ public final class NoisyHeadSolver {
             case SOFTMAX ->
                 measured / ClippedSums.curvatureFactor(shape) / (1 - means[output] / total);
             case LOGISTIC -> measured / ClippedSums.curvatureFactor(shape);
-            case SQUARED -> sums.records() / ClippedSums.clippingNorm(shape, tags, NoisyQuery.BIAS);
+            case SQUARED -> sums.records() / settings.clippingNorm(NoisyQuery.BIAS);
           };
       double least =
           shape.loss() == HeadShape.Loss.SQUARED ? Math.pow(MEDIAN_GAP * curvature, 2) : 0;

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  */
 public final class NoisyHeadSums {
   /** Binary places of a word. They hold every multiple of the noise's unit exactly. */
-  private static final int PLACES = 20;
+  static final int PLACES = 20;
 
   /** A class with so many records for each unit of noise gets half the weight. */
   private static final double HALF_WEIGHT = 7;
@@ -128,6 +128,12 @@ public final class NoisyHeadSums {
 
   double variance() {
     return variances[shape.outputs()];
+  }
+
+  /** Whether a word is one of the noisy sums. With shared noise, all others are public. */
+  static boolean isNoisy(HeadShape shape, int word) {
+    int first = 2 * (shape.outputs() + 1);
+    return word >= first && word < first + ClippedSums.length(shape);
   }
 
   public static int wordCount(HeadShape shape, boolean census) {

@@ -15,7 +15,9 @@ public enum NoisyQuery {
    * A softmax's gradient, divided by the largest that any label could give. It is shorter than a
    * clipped one, but keeps the risks true.
    */
-  UNBIASED_GRADIENT;
+  UNBIASED_GRADIENT,
+  /** The square of each input, and then for a number the root of its error. */
+  SPREAD;
 
   boolean isGradient() {
     return this == GRADIENT || this == UNBIASED_GRADIENT;

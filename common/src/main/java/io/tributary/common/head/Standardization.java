@@ -1,7 +1,9 @@
 package io.tributary.common.head;
 
+import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Centres vectors and gives them a length of about 1, so that clipping wastes nothing on what all
@@ -11,12 +13,27 @@ public final class Standardization {
   /** The input of the bias. It is small, because it counts towards each gradient's norm. */
   static final double BIAS_INPUT = 0.15;
 
+  /** The clipping norm of a gradient where the noise is strong. */
+  static final double TIGHT_NORM = 0.3;
+
+  /** Below it, a gradient's squares could round to nothing. */
+  private static final double MIN_NORM = 1e-3;
+
   private final HeadShape shape;
+  private final float[] factors; // of each input; empty if all are 1
   private final double squares;
   final float[] centre;
   final double scale;
+  final double gradientNorm;
 
   public Standardization(HeadShape shape, float[] centre, double scale) {
+    this(shape, centre, scale, new float[0], TIGHT_NORM);
+  }
+
+  Standardization(
+      HeadShape shape, float[] centre, double scale, float[] factors, double gradientNorm) {
+    this.factors = factors;
+    this.gradientNorm = Math.max(MIN_NORM, gradientNorm);
     this.shape = shape;
     this.centre = centre;
     this.scale = scale;
@@ -25,18 +42,38 @@ public final class Standardization {
 
   /** Reads {@link #values}. */
   public static Standardization of(HeadShape shape, List<Float> values) {
-    float[] centre = new float[shape.width()];
-    for (int i = 0; i < centre.length; i++) {
-      centre[i] = values.get(i);
+    float[] all = new float[values.size()];
+    for (int i = 0; i < all.length; i++) {
+      all[i] = values.get(i);
     }
-    return new Standardization(shape, centre, values.get(centre.length));
+    int width = shape.width();
+    float[] centre = Arrays.copyOf(all, width);
+    return all.length == length(shape, NoisyVersion.FIRST)
+        ? new Standardization(shape, centre, all[width])
+        : new Standardization(
+            shape,
+            centre,
+            all[width],
+            Arrays.copyOfRange(all, width + 1, 2 * width + 1),
+            all[2 * width + 1]);
   }
 
-  /** Returns the centre, and then the scale. */
+  /** Returns the number of its {@link #values}. */
+  public static int length(HeadShape shape, NoisyVersion version) {
+    return (version == NoisyVersion.FIRST ? 1 : 2) * (shape.width() + 1);
+  }
+
+  /** Returns the centre and the scale, and then any factors and the clipping norm. */
   public List<Float> values() {
-    return IntStream.rangeClosed(0, centre.length)
-        .mapToObj(i -> i < centre.length ? centre[i] : (float) scale)
+    return Stream.concat(
+            listed(centre, scale),
+            factors.length == 0 ? Stream.empty() : listed(factors, gradientNorm))
         .toList();
+  }
+
+  private static Stream<Float> listed(float[] values, double last) {
+    return IntStream.rangeClosed(0, values.length)
+        .mapToObj(i -> i < values.length ? values[i] : (float) last);
   }
 
   /** Returns what the bias is multiplied by. */
@@ -51,13 +88,20 @@ public final class Standardization {
     for (int i = 0; i < centre.length; i++) {
       input[i] = (vector[i] - constant * centre[i]) / scale;
     }
+    for (int i = 0; i < factors.length; i++) {
+      input[i] *= factors[i];
+    }
     input[centre.length] = BIAS_INPUT * constant;
     return input;
   }
 
   /** Adds coefficients for standardized vectors to a model's head. */
-  void add(float[] head, float[] step) {
+  void add(float[] head, float[] standardized) {
+    float[] step = standardized.clone();
     for (int output = 0; output < shape.outputs(); output++) {
+      for (int i = 0; i < factors.length; i++) {
+        step[shape.row(output) + i] *= factors[i];
+      }
       for (int i = shape.row(output); i < shape.bias(output); i++) {
         head[i] += (float) (step[i] / scale);
       }

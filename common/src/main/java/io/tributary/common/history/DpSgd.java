@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param interruption null unless a restore stopped the job, and queued another in its place
  * @param noisyHead true if its head was solved from noisy sums
  * @param epsilonWithTrust null unless the sites shared their noise
+ * @param totalsOnly true if shared noise opened only each value's total. Release 0.3.0 opened more,
+ *     so its epsilon with trust does not hold, and is dropped
  * @param persons whether a record was a person at all sites; null if that is not known
  * @param renyiCosts at each of the accountant's orders, if all sites have reported them
  */
@@ -32,6 +34,7 @@ public record DpSgd(
     @Nullable Interruption interruption,
     @Nullable Boolean noisyHead,
     @Nullable Double epsilonWithTrust,
+    @Nullable Boolean totalsOnly,
     @Nullable Boolean persons,
     @Nullable List<Double> renyiCosts) {
   public DpSgd(
@@ -40,7 +43,7 @@ public record DpSgd(
       int plannedRounds,
       List<String> dataSettings,
       @Nullable Interruption interruption) {
-    this(epsilon, delta, plannedRounds, dataSettings, interruption, null, null, null, null);
+    this(epsilon, delta, plannedRounds, dataSettings, interruption, null, null, null, null, null);
   }
 
   /**
@@ -57,7 +60,11 @@ public record DpSgd(
   }
 
   public DpSgd {
-    double stated = Objects.requireNonNullElse(epsilonWithTrust, epsilon);
+    epsilonWithTrust = Boolean.TRUE.equals(totalsOnly) ? epsilonWithTrust : null;
+    // Without the trust that a job asked for, its epsilon can exceed what a job may state.
+    double stated =
+        Objects.requireNonNullElse(
+            epsilonWithTrust, noisyHead == null ? epsilon : Math.min(1, epsilon));
     PrivacyRules.requireBounds(stated, delta, "DP-SGD");
     Checks.range("epsilon", epsilon, stated, Double.MAX_VALUE);
     if (renyiCosts != null) {
@@ -82,7 +89,8 @@ public record DpSgd(
         DraftedSettings.of(job),
         null,
         Exchanges.areNoisy(job) ? true : null,
-        Exchanges.shareNoise(job) ? job.privacy().epsilon() : null,
+        job.privacy().epsilon(),
+        Exchanges.shareNoiseSafely(job) ? true : null,
         null,
         null);
   }
@@ -97,6 +105,7 @@ public record DpSgd(
         interruption,
         noisyHead,
         epsilonWithTrust,
+        totalsOnly,
         ofPersons,
         costs);
   }

@@ -7,6 +7,7 @@ import io.tributary.common.algorithm.UpdateRules;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.ReadAs;
+import io.tributary.common.head.NoisyVersion;
 import io.tributary.common.job.internal.keys.DefaultsVersion;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.job.internal.keys.TableDefaults;
@@ -68,8 +69,11 @@ public final class TaskJobs {
       boolean written = !JobKeys.hasAllDefaults(stated);
       boolean marked = written && StatedMarks.mark(stated, key -> true);
       boolean maySolve = !DefaultsVersion.V0_3_0.isAfterThatOf(stated);
+      NoisyVersion noisy =
+          DefaultsVersion.V0_4_0.isAfterThatOf(stated) ? NoisyVersion.FIRST : NoisyVersion.SECOND;
       boolean filled =
-          !TableDefaults.fillIn(stated, maySolve, () -> TableDefaults.UNKNOWN_SITES).isEmpty();
+          !TableDefaults.fillIn(stated, maySolve, noisy, () -> TableDefaults.UNKNOWN_SITES)
+              .isEmpty();
       return complete(stated) || marked || filled;
     }
 

@@ -7,7 +7,9 @@ import io.tributary.common.base.Submission;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.head.NoisyVersion;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.PrivateScore;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.model.BaseModel;
 import java.util.EnumSet;
@@ -38,6 +40,7 @@ public final class EarlierDefaults {
             .flatMap(release -> Stream.of(release.unknownToSites(), forPolicies(release)))
             .filter(leftOut -> !leftOut.isEmpty())
             .flatMap(leftOut -> without(leftOut, stated, job).stream())
+            .flatMap(EarlierDefaults::thenWithOwnNoise)
             .toList(),
         stated.openKeys(),
         Optional.of(stated));
@@ -60,7 +63,10 @@ public final class EarlierDefaults {
   /** Returns a job whose stated keys are not known, with the fallbacks that it shows by itself. */
   static Submission ofWhole(JobSpec job) {
     return new Submission(
-        job, OlderTables.lack(job) ? ofTable(StatedJob.copyOf(job), job) : List.of());
+        job,
+        OlderTables.lack(job)
+            ? ofTable(StatedJob.copyOf(job), job)
+            : thenWithOwnNoise(job).toList());
   }
 
   /**
@@ -77,6 +83,11 @@ public final class EarlierDefaults {
     if (job.local().classWeights() != null) {
       JobKeys.fill(open.keys(), "local.class-weights", job.local().classWeights());
     }
+    if (Exchanges.noisyVersion(job) == NoisyVersion.FIRST) {
+      open = open.taking(each -> each != NewDefault.NOISY_HEAD_2);
+    } else if (job.data().heldOutShare() == PrivateScore.HELD_OUT_SHARE) {
+      JobKeys.unset(open.keys(), "data.held-out-share");
+    }
     return without(Set.of(), open, job)
             .map(StatedTimes::unmarked)
             .filter(StatedTimes.unmarked(job)::equals)
@@ -87,15 +98,29 @@ public final class EarlierDefaults {
 
   /** A policy may decline exact sums, and older sites also lack knots and unseen values. */
   private static List<JobSpec> ofTable(StatedJob stated, JobSpec job) {
-    return (Exchanges.areIn(job)
-            ? without(
-                Set.of(NewDefault.SOLVED_TABLE),
-                stated.isCopy() ? withOpenMethod(stated, job) : stated,
-                job)
-            : Optional.of(job))
-        .filter(trained -> !Exchanges.areIn(trained)).stream()
-            .flatMap(trained -> Stream.concat(Stream.of(trained), OlderTables.of(trained).stream()))
-            .toList();
+    StatedJob open = Exchanges.areIn(job) && stated.isCopy() ? withOpenMethod(stated, job) : stated;
+    Optional<JobSpec> noisy =
+        Exchanges.areNoisy(job)
+            ? without(Set.of(NewDefault.NOISY_HEAD_2), open, job)
+            : Optional.empty();
+    Optional<JobSpec> trained =
+        Exchanges.areIn(job)
+            ? without(Set.of(NewDefault.SOLVED_TABLE), open, job)
+                .filter(each -> !Exchanges.areIn(each))
+            : Optional.of(job);
+    return Stream.of(noisy, trained, trained.flatMap(OlderTables::of))
+        .flatMap(Optional::stream)
+        .flatMap(EarlierDefaults::thenWithOwnNoise)
+        .toList();
+  }
+
+  /**
+   * A site of release 0.3.0 would share its noise in an unsafe form, so it gets a job without
+   * sharing.
+   */
+  private static Stream<JobSpec> thenWithOwnNoise(JobSpec job) {
+    return Stream.of(
+        job, Exchanges.noisyVersion(job) == NoisyVersion.FIRST ? Exchanges.withOwnNoise(job) : job);
   }
 
   /**

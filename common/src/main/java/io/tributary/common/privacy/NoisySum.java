@@ -33,8 +33,8 @@ public final class NoisySum {
     this.spread = spread(values, sigma);
   }
 
-  /** The least power of two from 100 √values on. */
-  private static double scale(int values) {
+  /** Returns how many whole units make 1: the least power of two from 100 √values on. */
+  public static double scale(int values) {
     double scale = 1;
     while (scale * scale < 10_000.0 * values) {
       scale *= 2;

@@ -10,8 +10,10 @@ import io.tributary.common.head.HeadShape;
 import io.tributary.common.head.HeadSolver;
 import io.tributary.common.head.NoisyHeadSolver;
 import io.tributary.common.head.NoisyUpload;
+import io.tributary.common.head.NoisyVersion;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
+import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.masks.SummedValues;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -22,7 +24,6 @@ import java.util.Optional;
  * Solves a head from the sites' noisy sums, trains any adapters by DP-SGD, and calibrates the head.
  */
 public record NoisyHeadProgram(JobSpec job) implements RoundProgram {
-  private static final int STATE_FORMAT = 2;
 
   @Override
   public List<Release> releases() {
@@ -39,9 +40,12 @@ public record NoisyHeadProgram(JobSpec job) implements RoundProgram {
     return NoisySchedule.of(job).length();
   }
 
+  /** The fewer sites a sum may have, the more records fit into a whole value. */
   @Override
   public int maxSites() {
-    return new SolvingProgram(job).maxSites();
+    return Exchanges.shareNoiseSafely(job)
+        ? Math.max(job.round().cohort(), PrivacyRules.MOST_MEMBERS)
+        : new SolvingProgram(job).maxSites();
   }
 
   @Override
@@ -50,7 +54,10 @@ public record NoisyHeadProgram(JobSpec job) implements RoundProgram {
   }
 
   public NoisyUpload upload() {
-    return new NoisyUpload(Exchanges.layer(job).shape(), maxSites());
+    return new NoisyUpload(
+        Exchanges.layer(job).shape(),
+        maxSites(),
+        Exchanges.shareNoiseSafely(job) ? NoisyUpload.Form.WHOLE : NoisyUpload.Form.DIGITS);
   }
 
   private SummedValues values(boolean census) {
@@ -115,12 +122,14 @@ public record NoisyHeadProgram(JobSpec job) implements RoundProgram {
         Exchanges.layer(job).shape(),
         job.objective() == Objective.TOKEN_CLASSIFICATION,
         Exchanges.continueHead(job),
-        NoisySchedule.of(job).exchanges());
+        NoisySchedule.of(job).exchanges(),
+        Exchanges.noisyVersion(job));
   }
 
-  private static SolverState stateOf(NoisyHeadSolver solver) {
+  private SolverState stateOf(NoisyHeadSolver solver) {
+    int format = Exchanges.noisyVersion(job) == NoisyVersion.FIRST ? 2 : 3;
     return fields -> {
-      if (fields.count(STATE_FORMAT) != STATE_FORMAT) {
+      if (fields.count(format) != format) {
         throw new IOException("the state of the head's solver is of another version of Tributary");
       }
       solver.store(fields);

@@ -67,6 +67,9 @@ public record Caller(
   /** The same for {@code local.head: noisy}. */
   public static final String NOISY_HEADS = "noisy-heads/1";
 
+  /** The same for {@code local.head-version: 2}, and for any shared noise. */
+  public static final String NOISY_HEADS_2 = "noisy-heads/2";
+
   /** The same for a base model that reads images. */
   public static final String VISION = "vision/1";
 
@@ -147,6 +150,7 @@ public record Caller(
           SOLVED_HEADS,
           SOLVED_HEADS_2,
           NOISY_HEADS,
+          NOISY_HEADS_2,
           ENCODERS,
           WINDOWS,
           TABLES_2,

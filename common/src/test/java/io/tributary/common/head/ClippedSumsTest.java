@@ -50,7 +50,12 @@ class ClippedSumsTest {
               random.nextBoolean());
       float[] head = hostile(random, shape.size());
       Standardization sent =
-          new Standardization(shape, hostile(random, shape.width()), hostile(random, 1)[0]);
+          new Standardization(
+              shape,
+              hostile(random, shape.width()),
+              hostile(random, 1)[0],
+              hostile(random, shape.width()),
+              hostile(random, 1)[0]);
       ClippedSums with = new ClippedSums(shape, seed % 2 == 0, query, head, sent);
       ClippedSums without = new ClippedSums(shape, seed % 2 == 0, query, head, sent);
       for (int place = 0; place < 3; place++) {

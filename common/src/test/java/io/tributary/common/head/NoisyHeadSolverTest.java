@@ -58,45 +58,8 @@ class NoisyHeadSolverTest {
       int answersOfLast,
       SecretStream noise,
       float[] start) {
-    NoisyHeadSolver solver = new NoisyHeadSolver(shape, false, start != null, 32);
-
-    double[][] counts = new double[sites.size()][0];
-    float[] head = start == null ? new float[shape.size()] : start;
-    for (int done = 0; done < 32; done++) {
-      boolean census = done == 0;
-      double sigma = census ? 4.43 : 8.86;
-      long[] total = new long[NoisyHeadSums.wordCount(shape, census)];
-      for (int site = 0; site < sites.size() - (done < answersOfLast ? 0 : 1); site++) {
-        int records = sites.get(site).size();
-        ClippedSums sums =
-            new ClippedSums(
-                shape,
-                false,
-                solver.query(),
-                solver.standardization().shifted(head, solver.offsets()),
-                census
-                    ? new Standardization(shape, new float[WIDTH], 21)
-                    : solver.standardization());
-        sites.get(site).forEach(sums::add);
-        double[] released = Arrays.copyOf(sums.withNoise(sigma, noise), total.length);
-        released[ClippedSums.length(shape)] = 21;
-        if (census && shape.loss() == HeadShape.Loss.SOFTMAX) {
-          counts[site] = NoisyHeadSums.classCounts(shape, released, records, sigma);
-        }
-        long[] words =
-            NoisyHeadSums.of(
-                    shape,
-                    solver.query(),
-                    released,
-                    records,
-                    sigma,
-                    NoisyHeadSums.weights(shape, counts[site], records, 8.86))
-                .words();
-        Arrays.setAll(total, i -> total[i] + words[i]);
-      }
-      head = solver.next(head, NoisyHeadSums.read(shape, census, total));
-    }
-    return head;
+    return new NoisyExchanges(shape, false, NoisyVersion.SECOND, 8.86, 21)
+        .solve(sites, answersOfLast, noise, start);
   }
 
   @ParameterizedTest

@@ -210,4 +210,22 @@ class ModelHistoryTest {
           .hasMessageStartingWith("the file");
     }
   }
+
+  @ParameterizedTest
+  @CsvSource({"4.44", "812.5"})
+  void aStoredModelWhoseNoiseWasSharedInDigitsStatesOnlyTheEpsilonWithoutTrust(double epsilon)
+      throws IOException {
+    DpSgd stored =
+        Json.MAPPER.readValue(
+            """
+ {"epsilon": %s, "delta": 1e-5, "plannedRounds": 1, "dataSettings": [], "noisyHead": true, "epsilonWithTrust": 3}
+ """
+                .formatted(epsilon),
+            DpSgd.class);
+    assertThat(
+            String.join(
+                " ", SCRATCH.then(Kinds.with(noisy("a", 1, 3, 1e-5), "dp-sgd", stored)).lines()))
+        .contains("private: epsilon " + epsilon)
+        .doesNotContain("trust");
+  }
 }

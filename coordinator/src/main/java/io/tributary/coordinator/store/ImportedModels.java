@@ -5,6 +5,7 @@ import io.tributary.common.base.FirstWeights;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.history.Histories;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.history.ModelHistory;
@@ -94,7 +95,10 @@ public final class ImportedModels {
   void writeFirst(JobSpec job, Path unsealed) throws IOException {
     Layout layout = job.modelConfig().layout();
     if (job.model().initialWeights() == null) {
-      ModelDirectory.write(unsealed, new InitialWeights(layout, job.seed()));
+      ModelDirectory.write(
+          unsealed,
+          new InitialWeights(
+              Exchanges.beginWithAGuess(job) ? Exchanges.layer(job).zeroed() : layout, job.seed()));
       return;
     }
     requireInitialWeights(job, null); // a job that was once accepted can be replayed

@@ -22,10 +22,16 @@ class SharedNoiseAuditTest {
 
   @Test
   void theSumsOfDigitsLeakMoreThanTheAccountantAllows() {
-    NoisyUpload digits = new NoisyUpload(SharedNoiseAudit.SHAPE, 200);
+    NoisyUpload digits = new NoisyUpload(SharedNoiseAudit.SHAPE, 200, NoisyUpload.Form.DIGITS);
     EpsilonAudit.Result found =
         new SharedNoiseAudit(JOB, digits, new Random(1)).run(null, done -> {});
     assertThat(found.epsilon()).isBetween(1.99, 2.0);
     assertThat(found.refutes()).isTrue();
+  }
+
+  @Test
+  void allThatTheCoordinatorOpensLeaksSomethingAndLessThanTheAccountantAllows() {
+    assertThat(new SharedNoiseAudit(JOB, new Random(1)).run(null, done -> {}).lowerBound())
+        .isBetween(0.1, 2.0);
   }
 }

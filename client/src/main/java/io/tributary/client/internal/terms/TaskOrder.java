@@ -7,6 +7,7 @@ import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.NoisySchedule;
 import io.tributary.common.exchange.Stage;
 import io.tributary.common.head.HeadShape;
+import io.tributary.common.head.Standardization;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.program.RoundStep;
@@ -58,7 +59,7 @@ public record TaskOrder(
     if (!offered.offsets().isEmpty()
         && (offered.offsets().size() != shape.outputs()
             || offered.kind() == Stage.Kind.TRAINING
-            || offered.standardization().size() != shape.width() + 1)) {
+            || !hasStandardization(offered))) {
       throw new TaskRefusedException("the task's logit offsets do not fit the job's head");
     }
     if (Exchanges.areNoisy(job)) {
@@ -73,7 +74,7 @@ public record TaskOrder(
         switch (offered.kind()) {
           case TRAINING -> Kinds.with(terms, "job", Exchanges.without(job));
           case TUNING -> terms;
-          case CENTRE, SCALE, BIAS, UNBIASED_GRADIENT ->
+          case CENTRE, SCALE, BIAS, UNBIASED_GRADIENT, SPREAD ->
               throw new TaskRefusedException("only a noisy head has such an exchange");
           case CENSUS, GRADIENT ->
               Kinds.with(terms, "plan", new LocalPlan(1, 1, 1)); // sums have weight 1
@@ -89,11 +90,17 @@ public record TaskOrder(
         planned.isExchange()
             ? offered.isExchange()
                 && offered.isCensus() == planned.isCensus()
-                && offered.standardization().size() == Exchanges.layer(job).shape().width() + 1
+                && hasStandardization(offered)
             : new Stage(offered.kind(), offered.round(), offered.exchange()).equals(planned);
     if (!fits) {
       throw new TaskRefusedException("the task is not step " + id.round() + " of this job");
     }
+  }
+
+  private boolean hasStandardization(Stage offered) {
+    JobSpec job = terms.job();
+    return offered.standardization().size()
+        == Standardization.length(Exchanges.layer(job).shape(), Exchanges.noisyVersion(job));
   }
 
   public TaskOrder masked(Masking with, String within) {

@@ -17,6 +17,12 @@ public enum PrivateScore {
   CAPPED_RMSE,
   CAPPED_LOSS;
 
+  /**
+   * The default under a noisy head, whose validation records choose nothing and only give this
+   * score.
+   */
+  public static final double HELD_OUT_SHARE = 0.05;
+
   /** In the label's scaled units. */
   private static final double MAX_ERROR = 2;
 
@@ -37,6 +43,14 @@ public enum PrivateScore {
         * (isLanguage(job)
             ? Math.log(job.model().textConfig().vocabularySize())
             : classes == null || classes.size() < 2 ? 1 : Math.log(classes.size()));
+  }
+
+  /**
+   * Returns the loss of a head that finds all classes equally likely. It is the same for any
+   * record.
+   */
+  public static double lossOfGuess(JobSpec job) {
+    return Math.log(job.objective() == Objective.MULTI_LABEL ? 2 : job.data().classNames().size());
   }
 
   public static boolean isLanguage(JobSpec job) {

@@ -5,6 +5,7 @@ import io.tributary.common.analysis.AnalysisFormat;
 import io.tributary.common.base.PyTorchEncoders;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.head.NoisyVersion;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.ModelSpec;
 import io.tributary.common.job.TaskJobs;
@@ -75,6 +76,12 @@ public record SiteVersion(List<String> capabilities) {
               "knots, unseen values and solved models of tables",
               OlderTables::lack),
           new Need(Caller.NOISY_HEADS, "local.head: noisy", Exchanges::areNoisy),
+          new Need(
+              Caller.NOISY_HEADS_2, "a safe form of privacy.shared-noise", Exchanges::shareNoise),
+          new Need(
+              Caller.NOISY_HEADS_2,
+              "local.head-version: 2",
+              job -> Exchanges.noisyVersion(job) == NoisyVersion.SECOND),
           new Need(Caller.SOLVED_HEADS, "local.head: solved", Exchanges::areIn),
           new Need(
               Caller.SOLVED_HEADS_2,

@@ -4,8 +4,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.head.NoisyVersion;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
+import io.tributary.common.job.internal.PrivateScore;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -33,9 +35,11 @@ public final class TableDefaults {
    * Fills the open keys, and returns the reason of each.
    *
    * @param maySolve whether a linear model is solved by default
+   * @param noisy the default version of a noisy head
    * @param sites how many there are; asked only if the job leaves its cohort to them
    */
-  public static Map<String, String> fillIn(JsonNode stated, boolean maySolve, IntSupplier sites) {
+  public static Map<String, String> fillIn(
+      JsonNode stated, boolean maySolve, NoisyVersion noisy, IntSupplier sites) {
     if (!(stated instanceof ObjectNode job) || !isTable(job)) {
       return Map.of();
     }
@@ -48,7 +52,13 @@ public final class TableDefaults {
         && !(job.hasNonNull("rounds") && isSized(job) && JobKeys.has(job, "local.learning-rate"))) {
       boolean solves =
           isLinear(job) && (asksToSolve(job) || (maySolve && whyTrained(job).isEmpty()));
-      defaults.fillTraining(solves && canBeSolved(job));
+      solves = solves && canBeSolved(job);
+      if (solves && defaults.isPrivate() && noisy == NoisyVersion.SECOND) {
+        String why = "default under a noisy head";
+        defaults.fill("local.head-version", 2, why);
+        defaults.fill("data.held-out-share", PrivateScore.HELD_OUT_SHARE, why);
+      }
+      defaults.fillTraining(solves);
     }
     return defaults.reasons;
   }
@@ -101,6 +111,10 @@ public final class TableDefaults {
     }
   }
 
+  private boolean isPrivate() {
+    return job.at("/privacy/protect").asText().equals("record");
+  }
+
   private void fillCohort(int sites) {
     int min =
         Math.max(
@@ -117,9 +131,7 @@ public final class TableDefaults {
       fill("rounds", 1, why);
       fill("aggregation", AggregationRules.UNBOUNDED, why);
       fill("local.head", "solved", why);
-      job.withObjectProperty("local")
-          .put(
-              "head", job.at("/privacy/protect").asText().equals("record") ? "noisy" : "continued");
+      job.withObjectProperty("local").put("head", isPrivate() ? "noisy" : "continued");
     }
     fill("rounds", 20, USUAL);
     fill("data.held-out-share", 0.2, USUAL);

@@ -1,0 +1,12 @@
+package io.tributary.common.head;
+
+/**
+ * The values of {@code local.head-version}. Older sites and stored jobs need the first, bit for
+ * bit.
+ */
+public enum NoisyVersion {
+  /** Clipping is fixed, and all sums are sent as digits. */
+  FIRST,
+  /** Clipping and steps follow the records, and sites can share their noise. */
+  SECOND
+}
