@@ -123,7 +123,7 @@ public final class SiteRestore {
     }
     // A job of no rounds is one evaluation, and is planned without any noise for steps.
     SpendFile.Plan plan =
-        NoisePlan.of(
+        NoisePlan.ofLost(
             job,
             first.jobDigest().hex(),
             rate,

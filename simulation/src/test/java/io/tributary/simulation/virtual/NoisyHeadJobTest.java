@@ -14,17 +14,22 @@ import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.common.base.JobMethod;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.exchange.HeadNoise;
 import io.tributary.common.exchange.Stage;
+import io.tributary.common.head.NoisyUpload;
 import io.tributary.common.history.ModelHistory;
 import io.tributary.common.history.ModelPrivacy;
 import io.tributary.common.history.Origin;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.older.KnownFallbacks;
+import io.tributary.common.older.StatedTimes;
+import io.tributary.common.program.NoisyHeadProgram;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.v1.Envelope;
+import io.tributary.common.wire.v1.EvaluationReport;
 import io.tributary.common.wire.v1.JobStage;
 import io.tributary.coordinator.internal.sites.SiteVersion;
 import io.tributary.coordinator.internal.views.JobHistories;
@@ -196,6 +201,9 @@ class NoisyHeadJobTest extends VirtualFederation {
     assertThat(privacy().statement())
         .startsWith("private: epsilon 4.44")
         .contains("epsilon is 3.0", "a record is one row");
+    assertThat(directory.resolve("a/layout")).hasContent("tributary-site-6");
+    assertThat(new NoisyHeadProgram(row().spec()).upload().form())
+        .isEqualTo(NoisyUpload.Form.WHOLE);
   }
 
   @Test
@@ -252,9 +260,9 @@ class NoisyHeadJobTest extends VirtualFederation {
         new SiteVersion(
             Caller.CAPABILITIES.stream().filter(each -> !each.equals(Caller.NOISY_HEADS)).toList());
     JobSpec today = job("", 3, "");
-    JobSpec fallback = KnownFallbacks.of(today).fallbacks().get(0);
+    JobSpec fallback = firstKnownTo(older, today);
     assertThat(older.objection(today)).isPresent();
-    assertThat(older.objection(fallback)).isEmpty();
+
     assertThat(JobMethod.name(fallback))
         .hasValue("LoRA with a head that is trained by local steps, under DP-SGD");
   }
@@ -266,5 +274,77 @@ class NoisyHeadJobTest extends VirtualFederation {
     time.advance(60_000);
     assertThat(logged()).contains("shared noise relies on 2 others");
     assertThat(account("a").statement().spent()).isZero();
+  }
+
+  private static JobSpec firstKnownTo(SiteVersion site, JobSpec job) {
+    return KnownFallbacks.of(job).choices().stream()
+        .filter(each -> site.objection(each).isEmpty())
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private static JobSpec inFirstVersion(JobSpec job) {
+    return job.withLocal(Kinds.with(job.local(), "head-version", 1));
+  }
+
+  @Test
+  void aSiteThatWouldShareNoiseInDigitsGetsItsOwnJobWithoutSharing() throws IOException {
+    SiteVersion older =
+        new SiteVersion(
+            Caller.CAPABILITIES.stream()
+                .filter(each -> !each.equals(Caller.NOISY_HEADS_2))
+                .toList());
+    String table =
+        "{name: t, round: {cohort: 3}, model: {preset: linear-regression}, data: {features: [{name: x, range: [0, 1]}], label: {name: y, range: [0, 1]}}, privacy: {protect: record, epsilon: 3, delta: 1.0e-5, %s}%s}";
+    assertThat(
+            StatedTimes.unmarked(
+                firstKnownTo(older, JobSpec.fromYaml(table.formatted(SHARED, "")))))
+        .isEqualTo(JobSpec.fromYaml(table.formatted("masked: true", ", defaults: 0.3.0")));
+    JobSpec texts = firstKnownTo(older, job("", 3, SHARED));
+    assertThat(JobMethod.name(texts))
+        .hasValue("a frozen base with a head that is solved from noisy sums");
+    assertThat(texts.privacy().sharedNoise()).isNull();
+    assertThat(texts.masksUpdates()).isTrue();
+  }
+
+  @Test
+  void aRunThatSharedNoiseInDigitsGoesOnWithWholeNoiseAndCountsWithoutTrust() throws IOException {
+    trust("a", "b", "c", "d");
+    submit(inFirstVersion(job("", 3, SHARED)), 4);
+    assertThat(time.runUntil(() -> ledger.models(row().runId()).size() > 3)).isTrue();
+    clients.remove("d").stop();
+    SpendFile file = new SpendFile(directory.resolve("d"));
+    Map<String, SpendFile.Plan> plans = new HashMap<>();
+    byte[] unusedSecret = file.read(line -> {}, plans::put, lost -> {});
+    SpendFile.Plan plan = plans.get(row().runId());
+    assertThat(plan.sums().ownSigma()).isEqualTo(8.86);
+    file.keep(
+        row().runId(),
+        Kinds.with(plan, "sums", Kinds.with(plan.sums(), "own-sigma", 8.86 / Math.sqrt(2))));
+    start("d");
+
+    assertThat(play()).startsWith("COMPLETED");
+    assertThat(account("a").statement().spent()).isCloseTo(2.99756, within(1e-5));
+    assertThat(account("d").statement().spent()).isBetween(4.3, 4.44);
+    assertThat(account("d").statement().spentWithoutTrust()).isNull();
+    assertThat(privacy().statement()).startsWith("private: epsilon 4.44").doesNotContain("trust");
+  }
+
+  @Test
+  void aHeadThatCanOnlyGuessLeavesItsWholeCostToTheLastScore() throws IOException {
+    JobSpec job = job("", 3, "");
+    assertThat(play(job, 4)).startsWith("COMPLETED");
+    List<EvaluationReport> reports =
+        said.stream()
+            .filter(Envelope::hasEvaluationReport)
+            .map(Envelope::getEvaluationReport)
+            .toList();
+    EvaluationReport first = reports.get(0);
+    assertThat(first.getLossTotal() / first.getExampleCount())
+        .isCloseTo(Math.log(job.data().classes().size()), within(1e-12));
+    // Each of the three evaluations has two halves, of which two losses take one each.
+    assertThat(reports.get(reports.size() - 1).getPrivacy().getScoreNoise())
+        .isCloseTo(NoisePlan.of(job, "", 1, null).judgeSigma() * Math.sqrt(2.0 / 4), within(1e-9));
+    assertThat(account("a").statement().spent()).isBetween(2.98, 3.0);
   }
 }

@@ -73,6 +73,9 @@ public record SiteHome(Path models, Path outbox, Path receipts, Path log) {
   /** Its privacy account has scores, or the plans of noisy heads. */
   private static final String LAYOUT_5 = "tributary-site-5\n";
 
+  /** Its privacy account has a plan whose shared noise opens only totals. */
+  private static final String LAYOUT_6 = "tributary-site-6\n";
+
   /** Had no account; it is upgraded. */
   private static final String OLDER_LAYOUT = "tributary-site-2\n";
 
@@ -108,6 +111,11 @@ public record SiteHome(Path models, Path outbox, Path receipts, Path log) {
   /** The same for what layout 4 does not know. */
   public static void requireLayout5(Path home) {
     raiseLayout(home, LAYOUT_5);
+  }
+
+  /** The same for what layout 5 does not know. */
+  public static void requireLayout6(Path home) {
+    raiseLayout(home, LAYOUT_6);
   }
 
   private static void raiseLayout(Path home, String layout) {
@@ -344,11 +352,11 @@ public record SiteHome(Path models, Path outbox, Path receipts, Path log) {
               + " is the site's home, delete this one file and start again: it is made anew, and"
               + " the waiting update, receipts and logs stay as they are. Nothing was changed");
     }
-    if (found.length() > LAYOUT_VERSION.length() || found.compareTo(LAYOUT_5) > 0) {
+    if (found.length() > LAYOUT_VERSION.length() || found.compareTo(LAYOUT_6) > 0) {
       throw new UserErrorException(
           Kind.REFUSED,
           "home %s has layout %s, newer than this program's %s: use the newer program that wrote it. Nothing was changed"
-              .formatted(home, found.strip(), LAYOUT_5.strip()));
+              .formatted(home, found.strip(), LAYOUT_6.strip()));
     } else if (found.compareTo(LAYOUT_VERSION) < 0) {
       throw new UserErrorException(
           Kind.REFUSED,

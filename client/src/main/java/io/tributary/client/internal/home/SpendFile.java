@@ -151,6 +151,17 @@ public final class SpendFile {
           null);
     }
 
+    /**
+     * An evaluation that tells of no record. Its whole cost is saved for the last model's score.
+     */
+    public static Line guess(TaskId task, double sigma, Digest model) {
+      return judge(task, sigma, model, 0, 0).with(new Score(0, 0));
+    }
+
+    public boolean guesses() {
+      return score != null && records == 0;
+    }
+
     public static Line missing(
         String run, int rounds, double sigma, double rate, int steps, Double judgeSigma) {
       return new Line(
@@ -183,8 +194,9 @@ public final class SpendFile {
    *
    * @param sigma the noise that protects a record in one unit
    * @param ownSigma what the site adds of it; less if sites share their noise
+   * @param totalsOnly true if they share it, and only the total of each value opens; else null
    */
-  public record Sums(NoisySchedule schedule, double sigma, double ownSigma) {}
+  public record Sums(NoisySchedule schedule, double sigma, double ownSigma, Boolean totalsOnly) {}
 
   /**
    * What a run was planned with at its first task.

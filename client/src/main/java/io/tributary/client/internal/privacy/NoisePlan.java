@@ -2,6 +2,7 @@ package io.tributary.client.internal.privacy;
 
 import io.tributary.client.SiteBudget;
 import io.tributary.client.internal.home.SpendFile;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.HeadNoise;
@@ -58,6 +59,20 @@ public final class NoisePlan {
         sums);
   }
 
+  /**
+   * The same for a run that a restore has lost. Release 0.3.0 may have shared its noise in digits.
+   */
+  public static SpendFile.Plan ofLost(
+      JobSpec job, String jobDigest, double rate, SiteBudget budget) {
+    SpendFile.Plan plan = of(job, jobDigest, rate, budget);
+    return Exchanges.shareNoise(job)
+        ? Kinds.with(
+            plan,
+            "sums",
+            Kinds.with(plan.sums(), "own-sigma", new HeadNoise(job).ownSigma(plan.sums().sigma())))
+        : plan;
+  }
+
   /** Returns the noise of a loss that uses half of an evaluation's cost. */
   public static double lossSigma(double judgeSigma) {
     return judgeSigma * Math.sqrt(2);
@@ -73,7 +88,9 @@ public final class NoisePlan {
         > SecretStream.MAX_SPREAD) {
       throw tooLittle(job);
     }
-    return new SpendFile.Sums(NoisySchedule.of(job), sigma, noise.ownSigma(sigma));
+    return Exchanges.shareNoiseSafely(job)
+        ? new SpendFile.Sums(NoisySchedule.of(job), sigma, noise.ownSigma(sigma), true)
+        : new SpendFile.Sums(NoisySchedule.of(job), sigma, sigma, null);
   }
 
   /** Returns the noise with which the adapters keep to what the head leaves them. */

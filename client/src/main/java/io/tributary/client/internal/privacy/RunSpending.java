@@ -39,7 +39,10 @@ final class RunSpending {
       }
       case Line.JUDGE -> {
         judged.put(line.model(), line);
-        savedHalves = line.score() != null && line.score().sigma() == 0 ? savedHalves + 1 : 0;
+        savedHalves =
+            line.score() != null && line.score().sigma() == 0
+                ? savedHalves + (line.guesses() ? 2 : 1)
+                : 0;
         judging += Accountant.cost(1, line.sigma(), 1);
       }
       case Line.MISSING -> {
@@ -73,16 +76,33 @@ final class RunSpending {
         .sum();
   }
 
+  /** What the training costs the budget. Noise that was shared in digits cannot be relied on. */
+  double charged(int order) {
+    return training(order) + (sharedInDigits() ? savedBySharing(order) : 0);
+  }
+
+  /** Whether release 0.3.0 has planned the run with shared noise. */
+  boolean sharedInDigits() {
+    return plan != null
+        && plan.sums() != null
+        && plan.sums().ownSigma() < plan.sums().sigma()
+        && !reliesOnOthers();
+  }
+
+  boolean reliesOnOthers() {
+    return plan != null && plan.sums() != null && plan.sums().totalsOnly() != null;
+  }
+
   /** A record stands on one side in a run. */
   double spent(int order) {
-    return Math.max(training(order), judging * order);
+    return Math.max(charged(order), judging * order);
   }
 
   /** With so many more rounds of a plan, and the evaluations before and after them. */
   double with(Plan by, int rounds, int order) {
     long judgings = Math.max(0, Math.min(rounds + 1, by.evaluations() - evaluations()));
     return Math.max(
-        training(order) + by.costOfLast(rounds, order),
+        charged(order) + by.costOfLast(rounds, order),
         judging * order + judgings * Accountant.cost(1, by.judgeSigma(), order));
   }
 
@@ -97,15 +117,16 @@ final class RunSpending {
 
   /** What is spent if no other site's noise can be relied on. */
   double spentWithoutTrust(int order) {
+    return Math.max(training(order) + savedBySharing(order), judging * order);
+  }
+
+  private double savedBySharing(int order) {
     if (!hasNoisyHead()) {
-      return spent(order);
+      return 0;
     }
     SpendFile.Sums sums = Objects.requireNonNull(plan).sums();
-    double more =
-        steps.getOrDefault(new Step(1, sums.sigma()), 0.0)
-            * (Accountant.cost(1, sums.ownSigma(), order)
-                - Accountant.cost(1, sums.sigma(), order));
-    return Math.max(training(order) + more, judging * order);
+    return steps.getOrDefault(new Step(1, sums.sigma()), 0.0)
+        * (Accountant.cost(1, sums.ownSigma(), order) - Accountant.cost(1, sums.sigma(), order));
   }
 
   /**

@@ -575,16 +575,19 @@ public final class SpendAccount {
         run,
         order ->
             Math.max(
-                run.training(order) + more.training(order),
-                (run.judging + more.judging) * order))) {
+                run.charged(order) + more.training(order), (run.judging + more.judging) * order))) {
       throw refused("this site's privacy budget is spent");
     }
   }
 
-  /** Whether a line names an update that waits in the outbox. */
+  /**
+   * Whether a line names an update that waits in the outbox. One with a share of the noise in
+   * digits must stay here.
+   */
   public synchronized boolean isCharged(ReadyUpdate update) {
     RunSpending run = runs.get(update.task().runId());
     return run != null
+        && !run.sharedInDigits()
         && run.lastUpdate != null
         && run.lastUpdate.update().equals(update.manifest().digest().hex());
   }
@@ -683,10 +686,7 @@ public final class SpendAccount {
             order -> charged.values().stream().mapToDouble(run -> run.spent(order)).sum(), delta),
         Accountant.epsilon(order -> promised(dataset, null, order), delta),
         entries,
-        charged.values().stream()
-                .anyMatch(
-                    run ->
-                        run.hasNoisyHead() && run.plan.sums().ownSigma() < run.plan.sums().sigma())
+        charged.values().stream().anyMatch(RunSpending::reliesOnOthers)
             ? Accountant.epsilon(
                 order ->
                     charged.values().stream()
@@ -733,7 +733,9 @@ public final class SpendAccount {
 
   /** An older release would take a file with such a part for damaged. */
   private void requireLayoutFor(Record newPart) {
-    if (newPart != null) {
+    if (newPart instanceof SpendFile.Sums sums && sums.totalsOnly() != null) {
+      SiteHome.requireLayout6(file.home());
+    } else if (newPart != null) {
       SiteHome.requireLayout5(file.home());
     }
   }

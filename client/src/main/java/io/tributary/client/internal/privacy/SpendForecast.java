@@ -79,7 +79,7 @@ record SpendForecast(
             ? "A record is a person, with all of that person's rows."
             : "A record is ONE row or text. If a person has several, state data.person in the"
                 + " site's file.");
-    if (Exchanges.shareNoise(job)) {
+    if (Exchanges.shareNoiseSafely(job)) {
       Plan alone =
           Kinds.with(plan, "sums", Kinds.with(plan.sums(), "sigma", plan.sums().ownSigma()));
       IntToDoubleFunction withoutTrust =

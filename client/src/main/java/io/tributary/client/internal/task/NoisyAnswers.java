@@ -13,8 +13,11 @@ import io.tributary.client.train.TaskControl;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.head.HeadShape;
 import io.tributary.common.head.NoisyHeadSums;
+import io.tributary.common.head.NoisyUpload;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
+import io.tributary.common.job.internal.PrivateScore;
+import io.tributary.common.privacy.NoisySum;
 import io.tributary.common.program.NoisyHeadProgram;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.store.CrashMoment;
@@ -72,14 +75,17 @@ final class NoisyAnswers {
     PrivateTerms terms = order.terms().privacy();
     JobSpec job = terms.job();
     HeadShape shape = Exchanges.layer(job).shape();
-    int records = terms.split().training().length;
+    NoisyUpload upload = new NoisyHeadProgram(job).upload();
+    boolean shared = upload.form() == NoisyUpload.Form.WHOLE;
+    int records = Math.min(upload.maxRecords(), terms.split().training().length);
     SpendFile.Sums plan = storage.account(site).sumNoise(order.id(), job);
     int units = plan.schedule().unitsOf(order.id().round());
-    double sigma = plan.ownSigma() / Math.sqrt(units);
+    // A plan of release 0.3.0 may have a share of the noise for sums in digits.
+    double sigma = (shared ? plan.ownSigma() : plan.sigma()) / Math.sqrt(units);
     double[] noisy =
         new PrivateWork(order.id().round(), order.stage(), sigma, 0).run(terms, weights, control);
     // Others rely on shared noise, so no weight may shrink it.
-    boolean shared = Exchanges.shareNoise(job);
+
     boolean byClass = !shared && job.objective() == Objective.CLASSIFICATION;
     boolean census = order.stage().isCensus();
     double[] counts =
@@ -93,9 +99,7 @@ final class NoisyAnswers {
             ? repeated(1, shape.outputs() + 1)
             : NoisyHeadSums.weights(shape, counts, records, plan.sigma());
     return new Unpaid<>(
-        new NoisyHeadProgram(job)
-            .upload()
-            .values(NoisyHeadSums.of(shape, order.stage().query(), noisy, records, sigma, byRow)),
+        upload.values(NoisyHeadSums.of(shape, order.stage().query(), noisy, records, sigma, byRow)),
         update -> {
           charge(
               SpendFile.Line.train(order.id(), plan.sigma(), 1, units, update.manifest().digest()));
@@ -124,7 +128,13 @@ final class NoisyAnswers {
     PrivateTerms terms = order.terms().privacy();
     boolean last = order.id().round() == RoundProgram.of(terms.job()).maxSequence();
     SpendFile.Line line = account.judged(order.id(), order.model().digest()).orElse(null);
-    if (line == null) {
+    if (line == null && isGuess(order, weights)) {
+      // This encodes the records, and shows the site's pace. Nothing of its result leaves.
+      double[] unused = new PrivateWork(0, null, 1, 0).run(terms, weights, control);
+      line =
+          SpendFile.Line.guess(order.id(), account.judgeNoise(order.id()), order.model().digest());
+      charge(line);
+    } else if (line == null) {
       // A loss uses half of what it is charged. The last model's score gets all the other halves.
       double charged = account.judgeNoise(order.id());
       double sigma = NoisePlan.lossSigma(charged);
@@ -152,9 +162,21 @@ final class NoisyAnswers {
     if (last) {
       report.addAllRenyiCosts(account.costs(order.id().runId()));
     }
-    return new SiteReport(
-        new LocalEvaluation(Math.max(0, line.sum()) / PrivateSteps.LOSS_UNITS, line.records()),
-        report.build());
+    int records = line.guesses() ? terms.split().heldOut().length : line.records();
+    double loss =
+        line.guesses()
+            ? records * PrivateScore.lossOfGuess(terms.job())
+            : Math.max(0, line.sum()) / PrivateSteps.LOSS_UNITS;
+    return new SiteReport(new LocalEvaluation(loss, records), report.build());
+  }
+
+  private static boolean isGuess(TaskOrder order, float[] weights) {
+    JobSpec job = order.terms().job();
+    if (order.id().round() > 0 || !Exchanges.beginWithAGuess(job)) {
+      return false;
+    }
+    float[] head = Exchanges.layer(job).read(weights);
+    return NoisySum.squares(head, 0, head.length) == 0;
   }
 
   private void charge(SpendFile.Line line) throws IOException {
