@@ -28,6 +28,7 @@ import io.tributary.common.store.Sha256;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
@@ -131,6 +132,8 @@ public final class Table {
   private int rows;
   private long maxCells = Long.MAX_VALUE; // later rows are only surveyed
   private long rowsNotKept;
+  private int personColumn = -1;
+  private long[] personOfRow = {};
   private boolean exact; // then the remainder of each number follows the line
   private Table exactCopy; // guarded by this
 
@@ -406,7 +409,7 @@ public final class Table {
 
   private Rows.Sink<String[]> begin(List<String> names) throws IOException {
     if (source.person() != null) {
-      int unusedThere = Rows.column(names, source.person(), "data.person");
+      personColumn = Rows.column(names, source.person(), "data.person");
     }
     if ((long) names.size() * BYTES_A_COLUMN > MemoryBounds.room(limits)) {
       throw new BadTextException(
@@ -466,6 +469,12 @@ public final class Table {
     }
     row[cells.length] = (int) line;
     store.add(row);
+    if (personColumn >= 0) {
+      if (rows == personOfRow.length) {
+        personOfRow = Arrays.copyOf(personOfRow, rows + rows / 2 + 1);
+      }
+      personOfRow[rows] = Records.person(cells[personColumn]);
+    }
     rows++;
   }
 
@@ -601,6 +610,14 @@ public final class Table {
   /** Number of rows. */
   public int rows() {
     return rows;
+  }
+
+  /**
+   * Returns a number that the rows of one person share, or 0 if the row's {@code data.person} is
+   * missing. Without that key, and for images, each row has its own.
+   */
+  public long person(int row) {
+    return personColumn < 0 ? row + 1L : personOfRow[row];
   }
 
   /** The file that a row stands in. */

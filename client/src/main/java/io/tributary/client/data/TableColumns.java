@@ -41,7 +41,12 @@ public final class TableColumns {
             isLabel(exact, rules.outcome()));
     repeatsPersons =
         exact.source().person() != null
-            && Table.ofPersons(exact.source(), DataLimits.standard()).rows() < exact.rows();
+            && IntStream.range(0, exact.rows())
+                    .mapToLong(exact::person)
+                    .filter(person -> person != Records.NOBODY)
+                    .distinct()
+                    .count()
+                < exact.rows();
   }
 
   /**

@@ -156,6 +156,11 @@ public final class TableExamples {
     return reading.scaled(training, config.features());
   }
 
+  /** Returns the row of the table that has this index in {@link #training}. */
+  public int trainingRow(int index) {
+    return training[index];
+  }
+
   /** What a model is evaluated on. */
   public ScaledRows heldOut() {
     return reading.scaled(heldOut, config.features());

@@ -61,7 +61,7 @@ public final class DataFindings {
               && !job.protectsRecords()
               && job.data().features() != null
               && Datasets.atSite(job, data, true).split() instanceof Split.OfRows rows
-          ? Optional.of(new CoarseRows(rows.scaled(), rows.training(), leastCell))
+          ? Optional.of(new CoarseRows(rows.scaled(), rows.training(), rows.persons(), leastCell))
           : Optional.empty();
     } catch (TaskRefusedException toldByThePlan) {
       return Optional.empty();

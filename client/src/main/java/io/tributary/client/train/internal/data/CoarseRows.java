@@ -1,17 +1,18 @@
 package io.tributary.client.train.internal.data;
 
 import io.tributary.client.data.internal.files.DataErrors;
-import io.tributary.common.analysis.Verdict;
 import io.tributary.common.model.TableConfig;
 import io.tributary.training.table.ScaledRows;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntToLongFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * A site's training rows as they may enter exact sums. The sum over a class, a value or a piece
- * that few rows have would show these rows, so each is left with no row or with enough.
+ * that few persons have would show them, so each is left with no person or with enough.
  */
 public final class CoarseRows {
   /** That of a site whose policy states none. */
@@ -22,27 +23,30 @@ public final class CoarseRows {
   private final int leastCell;
   private final BitSet smallClasses = new BitSet();
   private final int classesLeft;
+  private final PersonCount everyone;
   private final int[] kept;
   private final List<RareCells> columns;
 
-  /** Counts the rows. A least cell of 1 changes none. */
-  public CoarseRows(TableConfig model, ScaledRows all, int leastCell) {
+  /** Counts the persons of the rows. A least cell of 1 changes none. */
+  public CoarseRows(TableConfig model, ScaledRows all, IntToLongFunction persons, int leastCell) {
     this.model = model;
     this.all = all;
     this.leastCell = leastCell;
     float[] row = new float[model.inputs() + 1];
     int[] labels = new int[all.count()];
     List<String> classes = model.label().classes();
-    int[] counts = new int[classes == null ? 0 : classes.size()];
+    everyone = new PersonCount(leastCell);
+    IntStream.range(0, all.count()).mapToLong(persons).forEach(everyone::add);
+    PersonCount[] counts = PersonCount.forCells(classes == null ? 0 : classes.size(), leastCell);
     for (int i = 0; classes != null && leastCell > 1 && i < labels.length; i++) {
       all.source().read(i, row);
       labels[i] = (int) row[model.inputs()];
-      counts[labels[i]]++;
+      counts[labels[i]].add(persons.applyAsLong(i));
     }
     for (int label = 0; label < counts.length; label++) {
-      smallClasses.set(label, Verdict.isSmall(counts[label], leastCell));
+      smallClasses.set(label, counts[label].isSmall());
     }
-    classesLeft = (int) IntStream.of(counts).filter(count -> count >= leastCell).count();
+    classesLeft = (int) Stream.of(counts).filter(PersonCount::isEnough).count();
     kept = IntStream.range(0, labels.length).filter(i -> !smallClasses.get(labels[i])).toArray();
     columns =
         leastCell == 1
@@ -51,7 +55,7 @@ public final class CoarseRows {
     for (int i = 0; !columns.isEmpty() && i < kept.length; i++) {
       all.source().read(kept[i], row);
       for (int f = 0; f < columns.size(); f++) {
-        columns.get(f).count(row[f]);
+        columns.get(f).count(row[f], persons.applyAsLong(kept[i]));
       }
     }
     columns.forEach(RareCells::settle);
@@ -76,11 +80,11 @@ public final class CoarseRows {
   /** Says why too little is left. It names the rule and no class, so a coordinator may hear it. */
   public Optional<String> refusal() {
     boolean tooFew =
-        Verdict.isSmall(all.count(), leastCell)
+        everyone.isSmall()
             || (!smallClasses.isEmpty() && (classesLeft < 2 || 2 * kept.length < all.count()));
     return tooFew
         ? Optional.of(
-            "exact sums need at least %d training rows%s (policy.least-cell), and this site has fewer. A job that needs this site trains its model instead, which is weaker; any other goes on without it"
+            "exact sums need at least %d training rows%s (policy.least-cell), each of another person, and this site has fewer. A job that needs this site trains its model instead, which is weaker; any other goes on without it"
                 .formatted(leastCell, smallClasses.isEmpty() ? "" : " of a class"))
         : Optional.empty();
   }
@@ -109,7 +113,7 @@ public final class CoarseRows {
     return classes.isEmpty() && cells.isEmpty()
         ? Optional.empty()
         : Optional.of(
-            "so that no exact sum shows fewer than %d rows (policy.least-cell), the sums %s"
+            "so that no exact sum shows fewer than %d persons (policy.least-cell), the sums %s"
                 .formatted(
                     leastCell,
                     classes + (classes.isEmpty() || cells.isEmpty() ? "" : ", and ") + cells));

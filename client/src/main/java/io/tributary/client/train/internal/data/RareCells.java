@@ -1,15 +1,16 @@
 package io.tributary.client.train.internal.data;
 
-import io.tributary.common.analysis.Verdict;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.internal.table.Pieces;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
-/** Finds the cells of one column that few rows have, and merges them with others. */
+/** Finds the cells of one column that few persons have, and merges them with others. */
 abstract sealed class RareCells {
   final int leastCell;
 
@@ -25,7 +26,7 @@ abstract sealed class RareCells {
   }
 
   /** Takes the value of one row. */
-  abstract void count(float value);
+  abstract void count(float value, long person);
 
   /** Decides, once all rows are counted. */
   abstract void settle();
@@ -36,59 +37,58 @@ abstract sealed class RareCells {
   /** Returns what a row has in place of its value. */
   abstract float merged(float value);
 
-  final boolean isSmall(int count) {
-    return Verdict.isSmall(count, leastCell);
-  }
-
   /** Rare values count as unseen, or as the commonest value if even all of them are few. */
   private static final class OfCategory extends RareCells {
-    private final int[] counts;
+    private final PersonCount[] counts;
     private final int unseen; // negative without one
     private int target;
 
     OfCategory(Feature feature, int leastCell) {
       super(leastCell);
-      counts = new int[feature.values().size()];
+      counts = PersonCount.forCells(feature.values().size(), leastCell);
       unseen = feature.unseen() == null ? -1 : feature.values().indexOf(feature.unseen());
     }
 
     @Override
-    void count(float value) {
-      counts[(int) value]++;
+    void count(float value, long person) {
+      counts[(int) value].add(person);
     }
 
     @Override
     void settle() {
-      int together =
-          IntStream.range(0, counts.length)
-              .filter(value -> value == unseen || isSmall(counts[value]))
-              .map(value -> counts[value])
-              .sum();
+      PersonCount together = new PersonCount(leastCell);
+      IntStream.range(0, counts.length)
+          .filter(value -> value == unseen || counts[value].isSmall())
+          .forEach(value -> together.addAll(counts[value]));
       target =
-          unseen >= 0 && together >= leastCell
+          unseen >= 0 && together.isEnough()
               ? unseen
               : IntStream.range(0, counts.length)
                   .boxed()
-                  .max(Comparator.comparingInt(value -> counts[value]))
+                  .max(
+                      Comparator.<Integer>comparingInt(value -> counts[value].persons())
+                          .thenComparingInt(value -> counts[value].rows()))
                   .orElseThrow();
     }
 
     @Override
     boolean merges() {
       return IntStream.range(0, counts.length)
-          .anyMatch(value -> value != target && isSmall(counts[value]));
+          .anyMatch(value -> value != target && counts[value].isSmall());
     }
 
     @Override
     float merged(float value) {
-      return isSmall(counts[(int) value]) ? (float) target : value;
+      return counts[(int) value].isSmall() ? (float) target : value;
     }
   }
 
   /** The few exceptions in a nearly constant column get its usual value. */
   private static final class OfNumber extends RareCells {
-    private final Map<Float, Integer> counts = new HashMap<>();
-    private int rows;
+    /** For each value that may be the usual one, the persons who have another. */
+    private final Map<Float, PersonCount> exceptions = new HashMap<>();
+
+    private final PersonCount all = new PersonCount(leastCell);
     private float usual = Float.NaN; // unless the column is nearly constant
 
     OfNumber(int leastCell) {
@@ -96,19 +96,28 @@ abstract sealed class RareCells {
     }
 
     @Override
-    void count(float value) {
-      rows++;
-      // A column with more different values has enough exceptions.
-      if (counts.size() <= leastCell) {
-        counts.merge(value + 0f, 1, Integer::sum);
+    void count(float value, long person) {
+      // A value that first comes after enough persons has all of them as exceptions.
+      if (!all.isEnough() && !exceptions.containsKey(value + 0f) && all.isNew(person)) {
+        PersonCount earlier = new PersonCount(leastCell);
+        earlier.addAll(all);
+        exceptions.put(value + 0f, earlier);
       }
+      all.add(person);
+      exceptions.forEach(
+          (candidate, others) -> {
+            if (candidate != value) {
+              others.add(person);
+            }
+          });
+      exceptions.values().removeIf(PersonCount::isEnough);
     }
 
     @Override
     void settle() {
-      counts.entrySet().stream()
-          .max(Map.Entry.comparingByValue())
-          .filter(commonest -> isSmall(rows - commonest.getValue()))
+      exceptions.entrySet().stream()
+          .min(Comparator.comparingInt(each -> each.getValue().persons()))
+          .filter(commonest -> commonest.getValue().isSmall())
           .ifPresent(commonest -> usual = commonest.getKey());
     }
 
@@ -131,10 +140,10 @@ abstract sealed class RareCells {
   private static final class OfPieces extends RareCells {
     private final float[] knots;
     private final float gap;
-    private final int[] around;
-    private int below;
-    private int above;
-    private int missing;
+    private final PersonCount[] around;
+    private final PersonCount below = new PersonCount(leastCell);
+    private final PersonCount above = new PersonCount(leastCell);
+    private final PersonCount missing = new PersonCount(leastCell);
 
     OfPieces(Feature feature, int leastCell) {
       super(leastCell);
@@ -143,7 +152,7 @@ abstract sealed class RareCells {
         knots[i] = feature.knots().get(i).floatValue() + 0f;
       }
       gap = feature.gap() == null ? Float.NaN : clipped(Float.parseFloat(feature.gap()));
-      around = new int[knots.length];
+      around = PersonCount.forCells(knots.length, leastCell);
     }
 
     private float clipped(float value) {
@@ -156,61 +165,64 @@ abstract sealed class RareCells {
       return found >= 0 ? found : -found - 2;
     }
 
-    private void addAround(float value, int rows) {
+    private void addAround(float value, Consumer<PersonCount> add) {
       int knot = knotBelow(value);
-      around[knot] += rows;
+      add.accept(around[knot]);
       if (value > knots[knot]) {
-        around[knot + 1] += rows;
+        add.accept(around[knot + 1]);
       }
     }
 
     @Override
-    void count(float value) {
+    void count(float value, long person) {
       if (value == Pieces.MISSING) {
-        missing++;
+        missing.add(person);
         return;
       }
-      below += value < knots[0] ? 1 : 0;
-      above += value > knots[knots.length - 1] ? 1 : 0;
-      addAround(clipped(value), 1);
+      if (value < knots[0]) {
+        below.add(person);
+      } else if (value > knots[knots.length - 1]) {
+        above.add(person);
+      }
+      addAround(clipped(value), count -> count.add(person));
     }
 
     @Override
     void settle() {
-      if (isSmall(missing)) {
-        addAround(gap, missing);
+      if (missing.isSmall()) {
+        addAround(gap, count -> count.addAll(missing));
       }
     }
 
     @Override
     boolean merges() {
-      return IntStream.concat(IntStream.of(below, above, missing), IntStream.of(around))
-          .anyMatch(this::isSmall);
+      return Stream.concat(Stream.of(below, above, missing), Stream.of(around))
+          .anyMatch(PersonCount::isSmall);
     }
 
     @Override
     float merged(float value) {
       if (value == Pieces.MISSING
-          ? missing >= leastCell
-          : (value < knots[0] && below >= leastCell)
-              || (value > knots[knots.length - 1] && above >= leastCell)) {
+          ? missing.isEnough()
+          : (value < knots[0] && below.isEnough())
+              || (value > knots[knots.length - 1] && above.isEnough())) {
         return value;
       }
       float inside = value == Pieces.MISSING ? gap : clipped(value);
       int lower = knotBelow(inside);
       int upper = inside > knots[lower] ? lower + 1 : lower;
-      if (around[lower] >= leastCell && around[upper] >= leastCell) {
+      if (around[lower].isEnough() && around[upper].isEnough()) {
         return inside;
       }
       // A knot that has counted this row must keep it, so those two come first.
       for (int step = 0; step < knots.length; step++) {
-        if (lower - step >= 0 && around[lower - step] >= leastCell) {
+        if (lower - step >= 0 && around[lower - step].isEnough()) {
           return knots[lower - step];
-        } else if (upper + step < knots.length && around[upper + step] >= leastCell) {
+        } else if (upper + step < knots.length && around[upper + step].isEnough()) {
           return knots[upper + step];
         }
       }
-      return missing >= leastCell ? Pieces.MISSING : knots[knots.length / 2];
+      return missing.isEnough() ? Pieces.MISSING : knots[knots.length / 2];
     }
   }
 }

@@ -181,7 +181,8 @@ public class RowData extends Dataset {
     return new Split.OfRows(
         examples.config(),
         data.noisy(examples.training(), job),
-        data.noisy(examples.heldOut(), job));
+        data.noisy(examples.heldOut(), job),
+        index -> table().person(examples.trainingRow(index)));
   }
 
   @Override

@@ -24,6 +24,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
+import java.util.function.IntToLongFunction;
 
 /** A training set and a validation set, in the form that one of the two engines reads. */
 public sealed interface Split {
@@ -59,7 +60,7 @@ public sealed interface Split {
   /**
    * Returns the exact sums of one exchange of a job that solves its head.
    *
-   * @param leastCell the fewest rows of a table in any sum
+   * @param leastCell the fewest persons of a table in any sum
    * @param progress is told how many records are done, and of how many
    */
   long[] headSums(
@@ -103,8 +104,16 @@ public sealed interface Split {
    * Rows of numbers or of pixels.
    *
    * @param scaled the job's model with the scaling of the first site
+   * @param persons the person of each training row
    */
-  record OfRows(TableConfig scaled, ScaledRows training, ScaledRows heldOut) implements Split {
+  record OfRows(
+      TableConfig scaled, ScaledRows training, ScaledRows heldOut, IntToLongFunction persons)
+      implements Split {
+    /** Takes each row as a person. */
+    public OfRows(TableConfig scaled, ScaledRows training, ScaledRows heldOut) {
+      this(scaled, training, heldOut, row -> row + 1L);
+    }
+
     @Override
     public int trainingCount() {
       return training.count();
@@ -134,7 +143,7 @@ public sealed interface Split {
     public OfRows readyFor(LocalTraining local) {
       long read = (long) TrainingEngine.stepCount(training.count(), local) * local.batchSize();
       return read >= 2L * training.count()
-          ? new OfRows(scaled, training.assembled(scaled.inputs() + 1), heldOut)
+          ? new OfRows(scaled, training.assembled(scaled.inputs() + 1), heldOut, persons)
           : this;
     }
 
@@ -188,7 +197,7 @@ public sealed interface Split {
 
     /** Returns the training rows as they may enter exact sums, or refuses if too few are left. */
     public CoarseRows coarse(int leastCell) {
-      CoarseRows coarse = new CoarseRows(scaled, training, leastCell);
+      CoarseRows coarse = new CoarseRows(scaled, training, persons, leastCell);
       Optional<String> refusal = coarse.refusal();
       if (refusal.isPresent()) {
         throw new TaskRefusedException(refusal.get(), Outlook.TOO_FEW_ROWS.cause(null));

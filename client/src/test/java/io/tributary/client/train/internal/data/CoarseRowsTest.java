@@ -11,6 +11,7 @@ import io.tributary.training.table.ScaledRows;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.function.IntToLongFunction;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import net.jqwik.api.Example;
@@ -66,9 +67,18 @@ class CoarseRowsTest {
         .toList();
   }
 
-  @Property(seed = "1", tries = 1_000)
-  void noSumOfOneColumnIsOfFewRows(@ForAll long seed) {
-    List<float[]> rows = listed(new CoarseRows(MODEL, rows(drawn(seed)), LEAST).rows());
+  @Property(seed = "1", tries = 2_000)
+  void noSumOfOneColumnIsOfFewPersons(@ForAll long seed, @ForAll boolean repeated) {
+    List<float[]> all = drawn(seed);
+    // Three persons have all rows but the first 21.
+    IntToLongFunction person = row -> 1L + (repeated && row > 20 ? row % 3 : row);
+    CoarseRows coarse = new CoarseRows(MODEL, rows(all), person, LEAST);
+    long[] persons =
+        IntStream.range(0, all.size())
+            .filter(row -> !coarse.smallClasses().get((int) all.get(row)[3]))
+            .mapToLong(person)
+            .toArray();
+    List<float[]> rows = listed(coarse.rows());
     List<float[]> vectors = new ArrayList<>();
     for (float[] row : rows) {
       float[] vector = new float[12];
@@ -87,16 +97,21 @@ class CoarseRowsTest {
     cells.add(vector -> vector[5] == 0 && vector[3] != 0);
     IntStream.range(0, 3).forEach(label -> cells.add(vector -> vector[11] == (float) label));
     for (Predicate<float[]> cell : cells) {
-      long count = vectors.stream().filter(cell).count();
+      long count =
+          IntStream.range(0, persons.length)
+              .filter(row -> cell.test(vectors.get(row)))
+              .mapToLong(row -> persons[row])
+              .distinct()
+              .count();
       assertThat(count == 0 || count >= LEAST)
-          .as("cell %s has %s rows", cells.indexOf(cell), count)
+          .as("cell %s has %s persons", cells.indexOf(cell), count)
           .isTrue();
     }
   }
 
   @Property(seed = "2", tries = 50)
   void aLeastCellOfOneChangesNothing(@ForAll long seed) {
-    CoarseRows coarse = new CoarseRows(MODEL, rows(drawn(seed)), 1);
+    CoarseRows coarse = new CoarseRows(MODEL, rows(drawn(seed)), row -> row + 1L, 1);
     assertThat(listed(coarse.rows())).containsExactlyElementsOf(drawn(seed));
     assertThat(coarse.summary()).isEmpty();
     assertThat(coarse.refusal()).isEmpty();
@@ -109,7 +124,7 @@ class CoarseRowsTest {
         .forEach(i -> rows.add(new float[] {i % 40 / 10f, i % 3 == 2 ? 1 : 0, i / 90f, i % 2}));
     rows.add(new float[] {900, 2, 0, 1});
     rows.add(new float[] {1, 1, 0, 2});
-    CoarseRows coarse = new CoarseRows(MODEL, rows(rows), LEAST);
+    CoarseRows coarse = new CoarseRows(MODEL, rows(rows), row -> row + 1L, LEAST);
     List<float[]> left = listed(coarse.rows());
     assertThat(left.subList(0, 90)).containsExactlyElementsOf(rows.subList(0, 90));
     assertThat(left.subList(90, left.size())).containsExactly(new float[] {4, 0, 0, 1});

@@ -1,0 +1,60 @@
+package io.tributary.client.train.internal.data;
+
+import io.tributary.common.analysis.Verdict;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+
+/** Counts the persons behind some rows, up to the least cell. */
+@NullMarked
+final class PersonCount {
+  private final int leastCell;
+  private final Set<Long> named = new HashSet<>();
+  private int rows;
+
+  PersonCount(int leastCell) {
+    this.leastCell = leastCell;
+  }
+
+  static PersonCount[] forCells(int cells, int leastCell) {
+    return Stream.generate(() -> new PersonCount(leastCell))
+        .limit(cells)
+        .toArray(PersonCount[]::new);
+  }
+
+  /**
+   * Adds a row. One of person 0 names nobody, and may belong to somebody who is counted already.
+   */
+  void add(long person) {
+    rows++;
+    if (person != 0 && named.size() < leastCell) {
+      named.add(person);
+    }
+  }
+
+  void addAll(PersonCount other) {
+    rows += other.rows;
+    named.addAll(other.named);
+  }
+
+  boolean isNew(long person) {
+    return person != 0 && !named.contains(person);
+  }
+
+  int rows() {
+    return rows;
+  }
+
+  int persons() {
+    return rows == 0 ? 0 : Math.max(1, Math.min(leastCell, named.size()));
+  }
+
+  boolean isSmall() {
+    return Verdict.isSmall(persons(), leastCell);
+  }
+
+  boolean isEnough() {
+    return persons() == leastCell;
+  }
+}
