@@ -70,7 +70,7 @@
     <moved.client.terms>client.internal.terms.(ReadyUpdate|TaskOrder|UpdateTerms)</moved.client.terms>
     <moved.client.home>client.internal.home.(BaseCache|LocalState|ModelCache|ModelDownload|Outbox|SiteHome|SpendFile|SumTerms)</moved.client.home>
     <moved.client.log>client.internal.log.(LogFollower|NewestEvidence|ReceiptStore|SiteLog)</moved.client.log>
-    <moved.client.analysis>client.internal.analysis.(AnalysisPolicy|FrozenRows|OpenAnalyses|SiteAnalysis)</moved.client.analysis>
+    <moved.client.analysis>client.internal.analysis.(ReleasePolicy|FrozenRows|OpenAnalyses|SiteAnalysis)</moved.client.analysis>
     <moved.client.consent>client.internal.consent.(SiteConsent)</moved.client.consent>
     <moved.client.privacy>client.internal.privacy.(MaskFile|NoisePlan|SiteMasks|SpendAccount|UnexplainedRuns)</moved.client.privacy>
     <moved.client.storage>client.internal.storage.(ClientStorage|FinishedModels|HomeStorage)</moved.client.storage>

@@ -2,7 +2,7 @@ package io.tributary.client;
 
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.TableColumns;
-import io.tributary.client.internal.analysis.AnalysisHistory;
+import io.tributary.client.internal.analysis.ReleaseGate;
 import io.tributary.client.internal.analysis.SiteAnalysis;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.common.analysis.Verdict;
@@ -35,16 +35,14 @@ public record AnalysisExplanation(
   /** One kind of sum, and at most how many numbers it has. */
   public record Sums(String when, String what, long numbers) {}
 
-  static AnalysisExplanation of(JobSpec job, SiteAnalysis<?> here, AnalysisHistory history) {
+  static AnalysisExplanation of(JobSpec job, SiteAnalysis<?> here, ReleaseGate gate) {
     AnalysisRules rules = job.analysis();
     List<String> caveats =
         new ArrayList<>(
             List.of(
                 "This is no differential privacy: a malicious coordinator can aim its questions at one row, or subtract two similar jobs.",
                 "Every site of the job gets the result, with the names of all sites."));
-    history
-        .warning(here)
-        .ifPresent(warning -> caveats.add(0, AnalysisHistory.WARNING + warning + "."));
+    gate.caveat(here.release()).ifPresent(caveat -> caveats.add(0, caveat));
     if (rules.poolsCells()) {
       caveats.add(
           "The coordinator sees the counts of all sites together, small ones too, and is trusted to apply a least cell of "

@@ -1,7 +1,6 @@
 package io.tributary.client;
 
 import io.netty.buffer.ByteBuf;
-import io.tributary.client.internal.analysis.AnalysisHistory;
 import io.tributary.client.internal.connection.ReconnectBackoff;
 import io.tributary.client.internal.consent.JobMeter;
 import io.tributary.client.internal.consent.JobRemarks;
@@ -143,7 +142,7 @@ public final class ClientCore {
             config -> SiteTrainers.need(trainer, config),
             job -> SiteTrainers.data(trainer, job),
             storage,
-            new AnalysisHistory(home, audit),
+            SiteTrainers.gate(trainer, home, audit),
             ports.clock());
     this.consent = new SiteConsent(datasets, admission, home, audit, ports.clock());
     this.setup = setup;

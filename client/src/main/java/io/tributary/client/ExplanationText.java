@@ -20,16 +20,17 @@ record ExplanationText(UpdateExplanation leaving) {
     StringBuilder out = new StringBuilder();
     line(out, "What leaves site %s for job %s", leaving.site(), leaving.job());
 
-    if (leaving.statistics() != null) {
-      return out
-          + "\nThese statistics leave, with their sums and sums of squares. They have no noise and no secure aggregation:\nepsilon does not cover them. Later jobs get the same statistics for a column, even if the table changes.\n\n"
-          + leaving.statistics().text();
-    }
     if (leaving.refusal() != null) {
       line(
           out,
           "\nNothing: this site refuses the job, because %s.\nIf it did not:",
           leaving.refusal());
+    }
+    if (leaving.statistics() != null) {
+      leaving.masks().forEach(warning -> line(out, "\n%s", warning));
+      return out
+          + "\nThese statistics leave, with their sums and sums of squares. They have no noise and no secure aggregation:\nepsilon does not cover them. Later jobs get the same statistics for a column, even if the table changes.\n\n"
+          + leaving.statistics().text();
     }
     if (leaving.analysis() != null) {
       return out + leaving.analysis().text() + "\n" + String.join("\n  ", leaving.masks()) + "\n";

@@ -42,16 +42,16 @@ import java.util.Objects;
  *     models or metrics restricts what leaves
  * @param leastCell fewest records in a count of statistics or of an analysis, or in an exact sum of
  *     a table; default 10
- * @param analyses the only methods that are answered; default: all where statistics are given, but
- *     none with a budget or max-epsilon
+ * @param analyses the only methods that are answered, also by solving a table's model; default: all
+ *     where statistics are given, but none with a budget or max-epsilon
  * @param pooledCells whether the coordinator is trusted to apply the disclosure rules to masked
  *     sums; default false
  * @param unmaskedHistograms whether sums that may be of single rows leave without masks; default
  *     false
  * @param maxBaseBytes largest model with its base model; default: max-model-bytes if that is
  *     stated, else 33 GiB
- * @param refuseSimilarRows whether an analysis is refused whose rows differ by only a few from
- *     those of an earlier one; default false
+ * @param refuseSimilarRows whether statistics, an analysis or a solved model of a table is refused
+ *     whose rows differ by only a few persons from those of an earlier one; default false
  * @param listNames whether the coordinator may list the names of data sets and columns; default
  *     false
  * @param sharedNoise whether jobs may rely on the noise of the trusted sites; default false

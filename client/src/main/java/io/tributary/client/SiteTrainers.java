@@ -9,9 +9,12 @@ import io.tributary.client.data.SiteData;
 import io.tributary.client.data.SiteStatistics;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableColumns;
+import io.tributary.client.internal.analysis.ExactRelease;
+import io.tributary.client.internal.analysis.ReleaseGate;
 import io.tributary.client.internal.datasets.DatasetOpening;
 import io.tributary.client.internal.home.RunPrecisions;
 import io.tributary.client.internal.home.SiteHome;
+import io.tributary.client.internal.page.BorrowedTrainer;
 import io.tributary.client.internal.privacy.BudgetOverlap;
 import io.tributary.client.internal.terms.DatasetNames;
 import io.tributary.client.internal.terms.SiteDatasets;
@@ -35,6 +38,7 @@ import io.tributary.client.train.ProgramFile;
 import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.TrainingTask;
+import io.tributary.common.audit.Audit;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
@@ -79,6 +83,7 @@ public final class SiteTrainers implements LocalTrainer {
   private TrainingEngine engine;
   private TrainingEngine ownEngine; // null if other sites share it
   private BudgetOverlap overlap; // null without a site's file
+  private volatile ReleaseGate gate = ReleaseGate.NONE;
 
   /** The trainers of one data set. */
   private static final class OfDataset {
@@ -144,6 +149,7 @@ public final class SiteTrainers implements LocalTrainer {
     SiteTrainers all = new SiteTrainers();
     all.statedPrecision = config.training().precisionOrAuto();
     all.engine = engine;
+    all.gate = new ReleaseGate(config.homePath());
     all.ownEngine = ownsEngine ? engine : null;
     try {
       all.openDatasets(config, engine);
@@ -201,7 +207,7 @@ public final class SiteTrainers implements LocalTrainer {
                 "jobs on one data set are declined until it can be used: {}", fault.getMessage()));
   }
 
-  private static OfDataset openDataset(SiteConfig view, String name, TrainingEngine engine) {
+  private OfDataset openDataset(SiteConfig view, String name, TrainingEngine engine) {
     OfDataset dataset = withPrograms(view, name);
     if (view.data() != null) {
       dataset.texts =
@@ -212,7 +218,7 @@ public final class SiteTrainers implements LocalTrainer {
     return dataset;
   }
 
-  private static OfDataset withPrograms(SiteConfig config, String name) {
+  private OfDataset withPrograms(SiteConfig config, String name) {
     if ((config.data() != null && !config.data().holdsTable())
         || config.trainers().stream()
             .anyMatch(rules -> rules.kind() != TrainerRules.Kind.PROCESS)) {
@@ -241,7 +247,7 @@ public final class SiteTrainers implements LocalTrainer {
           "this site has neither data nor trainers: state one of them, or open it with a trainer");
     }
     dataset.source = config.data();
-    dataset.statistics = new Counting(statistics(config));
+    dataset.statistics = new Counting(statistics(config), config.policy(), () -> gate);
     return dataset;
   }
 
@@ -416,10 +422,31 @@ public final class SiteTrainers implements LocalTrainer {
    * Returns the data that a job would read, unless a program's own trainer keeps that to itself.
    */
   static Optional<SiteData> data(LocalTrainer trainer, JobSpec job) {
+    return reader(trainer, job).map(ModelTrainer::newestData);
+  }
+
+  private static Optional<ModelTrainer> reader(LocalTrainer trainer, JobSpec job) {
+    if (trainer instanceof BorrowedTrainer borrowed) {
+      return reader(borrowed.running(), job);
+    }
     return (trainer instanceof SiteTrainers own ? own.datasetOf(job).texts : trainer)
             instanceof ModelTrainer model
-        ? Optional.of(model.newestData())
+        ? Optional.of(model)
         : Optional.empty();
+  }
+
+  /** Opens the gate of a running site, which the trainer's statistics then pass too. */
+  static ReleaseGate gate(LocalTrainer trainer, Path homeOrNull, Audit audit) {
+    ReleaseGate gate =
+        new ReleaseGate(
+            homeOrNull,
+            audit,
+            job -> data(trainer, job),
+            job -> reader(trainer, job).map(ModelTrainer::plannedData));
+    if (homeOrNull != null && trainer instanceof SiteTrainers own) {
+      own.gate = gate;
+    }
+    return gate;
   }
 
   /** Returns what sets the engine to the precision of a task's run, on the thread that trains. */
@@ -503,7 +530,9 @@ public final class SiteTrainers implements LocalTrainer {
   }
 
   /** Statistics as the one evaluation of their job. */
-  private record Counting(SiteStatistics statistics) implements LocalTrainer {
+  private record Counting(
+      SiteStatistics statistics, SitePolicy sitePolicy, Supplier<ReleaseGate> gate)
+      implements LocalTrainer {
     @Override
     public LocalPlan plan(JobSpec job) {
       return new LocalPlan(1, 1, 1);
@@ -528,7 +557,19 @@ public final class SiteTrainers implements LocalTrainer {
 
     private Statistics answer(JobSpec job, boolean leaves, Runnable alive) {
       try {
-        return statistics.answer(job, leaves, alive);
+        return statistics.answer(
+            job,
+            leaves,
+            alive,
+            (table, columns) -> {
+              ExactRelease release = ExactRelease.ofStatistics(job, sitePolicy, table, columns);
+              // A trainer does not know the run, so the job's name stands for it.
+              if (leaves) {
+                gate.get().admit(job.name(), release, true);
+              } else {
+                gate.get().check(job.name(), release);
+              }
+            });
       } catch (UserErrorException e) {
         LOG.warn("job={} {}", job.name(), e.getMessage());
         throw new TaskRefusedException(

@@ -8,7 +8,7 @@ import io.tributary.client.data.SiteData;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableColumns;
 import io.tributary.client.data.internal.images.ImageColumns;
-import io.tributary.client.internal.analysis.AnalysisHistory;
+import io.tributary.client.internal.analysis.ReleaseGate;
 import io.tributary.client.internal.privacy.Budgets;
 import io.tributary.client.internal.task.DataFindings;
 import io.tributary.client.internal.task.TaskAdmission;
@@ -168,7 +168,7 @@ public record TableReport(
                   new ModelTrainer(null, data)
                       .acceptingOneClass(oneClass)
                       .withLeastCell(site.policy().leastCell()),
-                  AnalysisHistory.NONE)
+                  ReleaseGate.NONE)
               .refusal();
       if (refusal != null
           && problems.stream().allMatch(problem -> problem.severity() == Severity.WARNING)) {

@@ -3,7 +3,8 @@ package io.tributary.client;
 import com.fasterxml.jackson.annotation.JsonAlias;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
-import io.tributary.client.internal.analysis.AnalysisHistory;
+import io.tributary.client.internal.analysis.ExactRelease;
+import io.tributary.client.internal.analysis.ReleaseGate;
 import io.tributary.client.internal.analysis.SiteAnalysis;
 import io.tributary.client.internal.consent.FileDigests;
 import io.tributary.client.internal.consent.HeadSumsReview;
@@ -24,7 +25,6 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.algorithm.Float32Encoding;
 import io.tributary.common.algorithm.MaskFormat;
 import io.tributary.common.algorithm.UpdateEncoding;
-import io.tributary.common.audit.Audit;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.Exchanges;
@@ -62,6 +62,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -91,7 +92,8 @@ import java.util.stream.Stream;
  * @param messages every kind of message that a site sends, with its fields
  * @param staysHome what never leaves
  * @param privacy what a private job promises and costs; null for another job
- * @param masks what masks hide of the update, and from whom
+ * @param masks what masks hide of the update, and from whom; lastly a warning, if statistics or a
+ *     solved model would show a few persons together with an earlier job
  * @param withheld what the site's {@code policy.metrics} keeps back of an evaluation
  * @param jobDigest for {@code policy.jobs}
  * @param modelDigest for {@code policy.models}
@@ -323,18 +325,40 @@ public record UpdateExplanation(
     if (job.analysis() != null) {
       return ofAnalysis(identity, config, trainer, job, limits);
     }
-    if (job.asksStatistics()) {
+    SitePolicy policy = config.policy();
+    if (!job.asksStatistics()
+        && (job.protectsRecords() || Budgets.of(site).covering(job) != null)) {
       return Kinds.with(
-          of(name, config.policy(), config.training(), trainer, job, limits),
-          "statistics",
-          SiteTrainers.statistics(config).answer(job, false, () -> {}));
+          ofPrivate(name, config, SpendAccount.read(site), trainer, job, limits),
+          "masks",
+          masks(identity, policy, job));
     }
-    return Kinds.with(
-        job.protectsRecords() || Budgets.of(site).covering(job) != null
-            ? ofPrivate(name, config, SpendAccount.read(site), trainer, job, limits)
-            : of(name, config.policy(), config.training(), trainer, job, limits),
-        "masks",
-        masks(identity, config.policy(), job));
+    Map<String, Object> parts =
+        Kinds.parameters(of(name, policy, config.training(), trainer, job, limits));
+    List<String> notes = new ArrayList<>();
+    ReleaseGate gate = new ReleaseGate(config.homePath());
+    Consumer<ExactRelease> compare =
+        release -> {
+          gate.caveat(release).ifPresent(notes::add);
+          gate.refusal(release).ifPresent(why -> parts.put("refusal", why));
+        };
+    if (job.asksStatistics()) {
+      parts.put(
+          "statistics",
+          SiteTrainers.statistics(config)
+              .answer(
+                  job,
+                  false,
+                  () -> {},
+                  (table, columns) ->
+                      compare.accept(ExactRelease.ofStatistics(job, policy, table, columns))));
+    } else {
+      notes.addAll(masks(identity, policy, job));
+      ExactRelease.ofSolving(job, policy, any -> SiteTrainers.data(trainer, job))
+          .ifPresent(compare);
+    }
+    parts.put("masks", List.copyOf(notes));
+    return Kinds.create(UpdateExplanation.class, parts);
   }
 
   private static UpdateExplanation ofAnalysis(
@@ -344,7 +368,7 @@ public record UpdateExplanation(
       JobSpec job,
       WireLimits limits) {
     SitePolicy policy = config.policy();
-    AnalysisHistory history = new AnalysisHistory(config.homePath(), Audit.NONE);
+    ReleaseGate gate = new ReleaseGate(config.homePath());
     PolicyChecks.objectionToModel(policy, job)
         .ifPresent(
             why -> {
@@ -359,7 +383,7 @@ public record UpdateExplanation(
                 policy,
                 SiteTraining.AS_THE_JOB_SAYS,
                 new UpdateTerms(job, SiteAnalysis.PLAN, limits),
-                here.refusal().or(() -> history.refusal(here)).orElse(null),
+                here.refusal().or(() -> gate.refusal(here.release())).orElse(null),
                 null));
     parts.putAll(
         Map.of(
@@ -372,7 +396,7 @@ public record UpdateExplanation(
             "masks",
             masks(identity, policy, job),
             "analysis",
-            AnalysisExplanation.of(job, here, history)));
+            AnalysisExplanation.of(job, here, gate)));
     return Kinds.create(UpdateExplanation.class, parts);
   }
 

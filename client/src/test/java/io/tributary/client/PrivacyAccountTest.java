@@ -7,7 +7,7 @@ import io.netty.buffer.Unpooled;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Records;
 import io.tributary.client.data.SiteData;
-import io.tributary.client.internal.analysis.AnalysisHistory;
+import io.tributary.client.internal.analysis.ReleaseGate;
 import io.tributary.client.internal.home.ModelDownload;
 import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.home.SpendFile;
@@ -111,7 +111,7 @@ class PrivacyAccountTest {
                 config -> SiteTrainers.need(trainer, config),
                 any -> Optional.empty(),
                 storage,
-                AnalysisHistory.NONE,
+                ReleaseGate.NONE,
                 Clock.systemUTC())
             .admit(task, job.toJson(), manifest, held);
     ModelDownload download = new MemoryStorage(null).receive(manifest, false, () -> {});
@@ -131,7 +131,7 @@ class PrivacyAccountTest {
             storage,
             crash,
             SiteDatasets.single(SitePolicy.DEFAULT),
-            AnalysisHistory.NONE,
+            ReleaseGate.NONE,
             new SiteClasses(any -> Optional.empty()));
     return task.kind() == TaskId.Kind.TRAIN
         ? training.train(order, download, control)

@@ -5,7 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.tributary.client.internal.analysis.AnalysisHistory;
+import io.tributary.client.internal.analysis.ReleaseGate;
+import io.tributary.client.internal.analysis.ReleasePolicy;
 import io.tributary.client.internal.consent.JobMeter;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.consent.QuietHours;
@@ -221,7 +222,7 @@ class SitePolicyTest {
     Function<String, SiteCheck> answer =
         yaml ->
             TaskAdmission.check(
-                job, policy(yaml), SiteTraining.AS_THE_JOB_SAYS, counting, AnalysisHistory.NONE);
+                job, policy(yaml), SiteTraining.AS_THE_JOB_SAYS, counting, ReleaseGate.NONE);
 
     assertThat(answer.apply("least-cell: 10")).isEqualTo(counting.check(job, any -> {}));
     for (String bound : List.of("statistics: false", "metrics: []")) {
@@ -237,7 +238,7 @@ class SitePolicyTest {
             "{name: s, objective: statistics, round: {cohort: 1}, data: {columns: [x]}}");
     for (String bound : List.of("max-epsilon: 3", "least-sum: 3", "metrics: []", "models: [mlp]")) {
       assertThat(PolicyChecks.objectionToModel(policy(bound), asks))
-          .contains(PolicyChecks.NO_STATISTICS);
+          .contains(ReleasePolicy.NO_STATISTICS);
       assertThat(PolicyChecks.objectionToModel(policy(bound + "\nstatistics: true"), asks))
           .isEmpty();
     }

@@ -37,6 +37,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.DoubleFunction;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
@@ -89,6 +90,17 @@ public final class SiteStatistics {
    * @throws UserErrorException whose words may travel only if its kind is REFUSED
    */
   public Statistics answer(JobSpec job, boolean leaves, Runnable alive) {
+    return answer(job, leaves, alive, (table, columns) -> {});
+  }
+
+  /**
+   * Answers after a further check.
+   *
+   * @param check gets the table and the job's columns that have had no answer yet, if there are
+   *     any. If it throws, nothing is kept
+   */
+  public Statistics answer(
+      JobSpec job, boolean leaves, Runnable alive, BiConsumer<Table, List<String>> check) {
     if (source == null || !source.holdsTable() || source.image() != null) {
       throw UserErrorException.refused("statistics are of tables, and this site has no table");
     }
@@ -126,6 +138,11 @@ public final class SiteStatistics {
           fresh.put(file, kept);
         }
         columns.add(named(kept.answer(), asked));
+      }
+      if (!sketches.isEmpty()) {
+        check.accept(
+            table,
+            sketches.keySet().stream().map(file -> fresh.get(file).answer().name()).toList());
       }
       for (Path file : leaves ? fresh.keySet() : Set.<Path>of()) {
         DurableFiles.createOwnerOnlyDirectories(directory);

@@ -15,6 +15,7 @@ import java.util.stream.IntStream;
  * The columns of a site's table that an analysis reads, with all digits and all rows. Immutable.
  */
 public final class TableColumns {
+  private final Table exact;
   private final int[] rows;
   private final TableReading reading;
   private final boolean repeatsPersons;
@@ -26,7 +27,7 @@ public final class TableColumns {
       throw DataErrors.failed(
           "an analysis reads a table, but " + table.source().path() + " holds images", null);
     }
-    Table exact = table.exact();
+    exact = table.exact();
     rows = some == null ? IntStream.range(0, exact.rows()).toArray() : some;
     onlyPresent = rules.columnNames().size() - rules.variables().size();
     reading =
@@ -114,6 +115,11 @@ public final class TableColumns {
         && outcome.values() != null
         && table.indexOf(table.entries().of(outcome.name(), true).name())
             == table.indexOf(table.entries().of(outcome.name(), false).name());
+  }
+
+  /** Returns the rows that it reads, with all of their columns. */
+  public SiteData data() {
+    return new SiteData(exact, rows);
   }
 
   /** What a coordinator may hear of it. */

@@ -133,7 +133,7 @@ public final class ModelTrainer implements LocalTrainer {
     return this;
   }
 
-  /** Says, before the first task, how many rows of a table an exact sum needs; by default 10. */
+  /** Says, before the first task, how many persons of a table an exact sum needs; by default 10. */
   public ModelTrainer withLeastCell(int rows) {
     leastCell = rows;
     return this;
@@ -239,6 +239,11 @@ public final class ModelTrainer implements LocalTrainer {
         });
   }
 
+  /** Returns the data that the task at hand was planned with. */
+  public SiteData plannedData() {
+    return data.get(0);
+  }
+
   /** The newest data that could be read; a task at hand keeps its own. */
   public synchronized SiteData newestData() {
     lookForChanges();
@@ -292,8 +297,8 @@ public final class ModelTrainer implements LocalTrainer {
   }
 
   private LocalPlan planOnNewest(JobSpec job) {
-    // Masked sums from before and after a change would show that change.
-    boolean pinned = job.masksUpdates() && Exchanges.areIn(job);
+    // Sums from before and after a change would show that change.
+    boolean pinned = (job.masksUpdates() && Exchanges.areIn(job)) || Exchanges.sumTableExactly(job);
     if (candidate == null || (begun.contains(job) && (pinned || refusedFor.contains(job)))) {
       return plan(job, data);
     }

@@ -20,6 +20,11 @@ public final class Exchanges {
     return job.local().head() != null;
   }
 
+  /** Whether a job solves a table's model from sums without noise. */
+  public static boolean sumTableExactly(JobSpec job) {
+    return areIn(job) && job.data().features() != null && !job.protectsRecords();
+  }
+
   /** Whether it solves it under differential privacy. */
   public static boolean areNoisy(JobSpec job) {
     return job.local().head() == LocalTraining.Head.NOISY;

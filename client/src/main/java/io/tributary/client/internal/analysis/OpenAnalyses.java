@@ -32,12 +32,12 @@ public final class OpenAnalyses {
   private final LocalTrainer trainer;
   private final SiteDatasets datasets;
   private final RowFreezer freezer;
-  private final AnalysisHistory history;
+  private final ReleaseGate gate;
   private final Map<Key, SiteAnalysis<?>> open = new ConcurrentHashMap<>();
 
   public OpenAnalyses(
-      LocalTrainer trainer, SiteDatasets datasets, RowFreezer freezer, AnalysisHistory history) {
-    this.history = history;
+      LocalTrainer trainer, SiteDatasets datasets, RowFreezer freezer, ReleaseGate gate) {
+    this.gate = gate;
     this.trainer = trainer;
     this.datasets = datasets;
     this.freezer = freezer;
@@ -59,7 +59,7 @@ public final class OpenAnalyses {
       analysis.requireRules();
     }
     freezer.freeze(order, analysis.fingerprint(), policy);
-    history.admit(order, analysis);
+    gate.admit(key.run(), analysis.release(), order.id().round() > 0);
     open.put(key, analysis);
     return analysis;
   }

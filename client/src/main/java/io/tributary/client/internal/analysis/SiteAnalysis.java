@@ -1,6 +1,7 @@
 package io.tributary.client.internal.analysis;
 
 import io.tributary.client.SitePolicy;
+import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TableColumns;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.LocalTrainer;
@@ -19,11 +20,13 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.program.AnalysisProgram;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.SiteCheck;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -37,21 +40,21 @@ public final class SiteAnalysis<S> {
   private static final Logger LOG = LoggerFactory.getLogger(SiteAnalysis.class);
 
   private final JobSpec job;
-  private final SitePolicy policy;
+  private final ExactRelease release;
   private final Analysis<S> analysis;
   private final Analysis.Site<S> site;
   private final List<Verdict> verdicts;
   private final long fingerprint;
   private final SiteRows rows;
 
-  private SiteAnalysis(JobSpec job, SitePolicy policy, Analysis<S> analysis, SiteRows rows) {
+  private SiteAnalysis(JobSpec job, SitePolicy policy, Analysis<S> analysis, TableColumns columns) {
     this.job = job;
-    this.policy = policy;
-    this.rows = rows;
+    this.rows = new SiteRows(job.analysis(), columns.values());
     this.analysis = analysis;
     site = analysis.at(rows);
-    verdicts = site.verdicts(AnalysisPolicy.leastCell(policy, job.analysis(), analysis));
+    verdicts = site.verdicts(ReleasePolicy.leastCell(policy, job.analysis(), analysis));
     fingerprint = rows.fingerprint();
+    release = new ExactRelease(job, policy, rows, () -> usedRows(columns.data()));
   }
 
   /** Reads the table, and logs what is wrong with it. */
@@ -73,11 +76,7 @@ public final class SiteAnalysis<S> {
     if (columns.check().refusal() != null) {
       throw new TaskRefusedException(columns.check().refusal());
     }
-    return new SiteAnalysis<>(
-        job,
-        policy,
-        Analyses.of(AnalysisProgram.plan(job)),
-        new SiteRows(job.analysis(), columns.values()));
+    return new SiteAnalysis<>(job, policy, Analyses.of(AnalysisProgram.plan(job)), columns);
   }
 
   /** The answer to {@code job check}, for which the run is null, or to a run that is announced. */
@@ -86,17 +85,13 @@ public final class SiteAnalysis<S> {
       JobSpec job,
       SitePolicy policy,
       LocalTrainer trainer,
-      AnalysisHistory history) {
+      ReleaseGate gate) {
     TableColumns columns = read(job, trainer);
     SiteCheck found = columns.check();
     if (found.refusal() == null) {
       SiteAnalysis<?> analysis = open(job, policy, columns);
       analysis.requireRules();
-      (run == null ? history.refusal(analysis) : history.declining(run, analysis))
-          .ifPresent(
-              why -> {
-                throw new TaskRefusedException(why);
-              });
+      gate.check(run, analysis.release);
     }
     return job.masksUpdates() ? Kinds.with(found, "usable-rows", null) : found;
   }
@@ -105,12 +100,8 @@ public final class SiteAnalysis<S> {
     return verdicts;
   }
 
-  JobSpec job() {
-    return job;
-  }
-
-  SitePolicy policy() {
-    return policy;
+  public ExactRelease release() {
+    return release;
   }
 
   /** About how much memory its rows take. */
@@ -122,8 +113,15 @@ public final class SiteAnalysis<S> {
     return fingerprint;
   }
 
-  UsedRows usedRows() {
-    UsedRows used = UsedRows.of(job.analysis(), rows).in(job.dataset());
+  private UsedRows usedRows(SiteData data) {
+    AnalysisRules rules = job.analysis();
+    int[] places = data.rows().toArray();
+    Map<String, UsedRows.RowSet> cells =
+        new TableSketches(data.table().orElseThrow())
+            .of(
+                rows.withValuesIn(SiteRows.required(rules)).stream().map(row -> places[row]),
+                rules.variables().stream().map(AnalysisRules.Variable::name).toList());
+    UsedRows used = UsedRows.of(rules, rows).with(cells, job.dataset());
     return AnalysisProgram.plan(job).has(AnalysisFormat.V3) ? used.inFormat3() : used;
   }
 

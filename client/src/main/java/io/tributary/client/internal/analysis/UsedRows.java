@@ -22,8 +22,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which rows an analysis adds up. Two results whose rows differ by a few give those rows away by
- * subtraction, although each keeps to the disclosure rules.
+ * Which rows an exact release adds up. Two results whose rows differ by a few give those rows away
+ * by subtraction, although each keeps to the disclosure rules.
  *
  * @param sets by what they are, such as "values of age"
  * @param curve the step and the group of survival curves, which decide how they are thinned; else
@@ -33,6 +33,9 @@ import org.jspecify.annotations.Nullable;
 record UsedRows(Map<String, RowSet> sets, @Nullable String curve, @Nullable String dataset) {
   private static final String VALUES = "values of ";
   private static final String EVENTS = "events of ";
+
+  /** Begins the name of a column as the site has written it, which all kinds of release share. */
+  static final String CELLS = "cells of ";
 
   /**
    * The rows behind one sum. While the table is the same they are known by their places, and after
@@ -80,8 +83,15 @@ record UsedRows(Map<String, RowSet> sets, @Nullable String curve, @Nullable Stri
     return new UsedRows(sets, curve + ", format 3", dataset);
   }
 
-  UsedRows in(@Nullable String name) {
-    return new UsedRows(sets, curve, name);
+  /** Adds the sets in the site's own terms, and names their data set. */
+  UsedRows with(Map<String, RowSet> cells, @Nullable String name) {
+    Map<String, RowSet> all = new TreeMap<>(sets);
+    all.putAll(cells);
+    return new UsedRows(all, curve, name);
+  }
+
+  boolean isOfAnalysis() {
+    return sets.containsKey("rows");
   }
 
   private static String name(Variable variable) {
@@ -123,7 +133,7 @@ record UsedRows(Map<String, RowSet> sets, @Nullable String curve, @Nullable Stri
         .toArray();
   }
 
-  /** How these differ by only a few from those of an earlier analysis, if they do. */
+  /** How these differ by only a few from those of an earlier release, if they do. */
   Optional<String> smallDifference(UsedRows earlier, int leastCell) {
     if (Objects.equals(dataset, earlier.dataset)) {
       return differenceByName(earlier, leastCell);
@@ -144,7 +154,9 @@ record UsedRows(Map<String, RowSet> sets, @Nullable String curve, @Nullable Stri
     return differenceByName(earlier, leastCell)
         .or(
             () ->
-                Optional.of("its values differ by fewer than %s from those".formatted(leastCell))
+                Optional.of(
+                        "its values differ by fewer than %s persons from those"
+                            .formatted(leastCell))
                     .filter(
                         any ->
                             LongStream.of(distances)
@@ -152,7 +164,8 @@ record UsedRows(Map<String, RowSet> sets, @Nullable String curve, @Nullable Stri
   }
 
   private Stream<Map.Entry<String, RowSet>> columns() {
-    return sets.entrySet().stream().filter(set -> set.getKey().startsWith(VALUES));
+    return sets.entrySet().stream()
+        .filter(set -> set.getKey().startsWith(VALUES) || set.getKey().startsWith(CELLS));
   }
 
   /** The distance of the nearest column here, if one can be compared. */
@@ -178,8 +191,12 @@ record UsedRows(Map<String, RowSet> sets, @Nullable String curve, @Nullable Stri
                       && Verdict.isSmall(set.getValue().distance(before), leastCell);
                 })
             .map(Map.Entry::getKey)
-            .min(Comparator.comparing(name -> name.startsWith(EVENTS)))
-            .map(name -> "its %s differ by fewer than %s from those".formatted(name, leastCell));
+            .min(
+                Comparator.comparing((String name) -> name.startsWith(EVENTS))
+                    .thenComparing(name -> name.startsWith(CELLS)))
+            .map(
+                name ->
+                    "its %s differ by fewer than %s persons from those".formatted(name, leastCell));
     boolean otherCurve =
         leastCell > 1
             && curve != null

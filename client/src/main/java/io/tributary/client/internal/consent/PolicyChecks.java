@@ -1,7 +1,7 @@
 package io.tributary.client.internal.consent;
 
 import io.tributary.client.SitePolicy;
-import io.tributary.client.internal.analysis.AnalysisPolicy;
+import io.tributary.client.internal.analysis.ReleasePolicy;
 import io.tributary.common.algorithm.QFedAvg;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
@@ -25,9 +25,6 @@ import org.slf4j.LoggerFactory;
 
 /** Checks a job against a {@link SitePolicy}. The coordinator may hear every objection. */
 public final class PolicyChecks {
-
-  public static final String NO_STATISTICS =
-      "statistics have no noise and no secure aggregation, and epsilon does not cover them: this site gives them only with policy.statistics: true";
 
   private PolicyChecks() {}
 
@@ -98,11 +95,7 @@ public final class PolicyChecks {
     ExternalConfig external = job.model().external();
     if (isUnlisted(policy, job)) {
       why = "this site's policy.jobs has neither the job's name nor its digest";
-    } else if (job.asksStatistics() && !givesStatistics(policy)) {
-      why = NO_STATISTICS;
-    } else if (withholdsExactSums(policy, job)) {
-      why =
-          "the exact sums of a table count the rows of each value, and this site gives such counts only with policy.statistics: true";
+
     } else if (policy.models() != null
         && trains
         && !allows(
@@ -131,16 +124,8 @@ public final class PolicyChecks {
               .formatted(policy.maxEpsilon());
     }
     return Optional.ofNullable(why)
-        .or(() -> AnalysisPolicy.objection(policy, givesStatistics(policy), job))
+        .or(() -> ReleasePolicy.objection(policy, givesStatistics(policy), job))
         .or(() -> objectionToUpdates(policy, job, job.rounds()));
-  }
-
-  private static boolean withholdsExactSums(SitePolicy policy, JobSpec job) {
-    return job.data().features() != null
-        && Exchanges.areIn(job)
-        && !job.protectsRecords()
-        && policy.maxEpsilon() == null
-        && !givesStatistics(policy);
   }
 
   private static boolean isUnlisted(SitePolicy policy, JobSpec job) {
@@ -160,7 +145,7 @@ public final class PolicyChecks {
    */
   public static boolean exceedsALimit(SitePolicy policy, JobSpec job) {
     return isUnlisted(policy, job)
-        || withholdsExactSums(policy, job)
+        || ReleasePolicy.objectionToSolving(policy, givesStatistics(policy), job).isPresent()
         || objectionToUpdates(policy, job, job.rounds()).isPresent();
   }
 

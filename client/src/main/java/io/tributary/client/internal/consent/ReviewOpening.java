@@ -2,7 +2,7 @@ package io.tributary.client.internal.consent;
 
 import io.tributary.client.PrivacyAccount;
 import io.tributary.client.UpdateExplanation;
-import io.tributary.client.internal.analysis.AnalysisHistory;
+import io.tributary.client.internal.analysis.ReleaseGate;
 import io.tributary.client.internal.terms.MetricNames;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.exchange.HeadNoise;
@@ -19,7 +19,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -188,13 +187,13 @@ public final class ReviewOpening {
         : String.format(Locale.ROOT, "each of up to %,d rounds", job.rounds());
   }
 
-  /** Why this analysis would expose a few rows together with an earlier one, if it would. */
+  /** Why this job would expose a few rows together with an earlier one, if it would. */
   public static Optional<String> warning(UpdateExplanation leaving) {
-    return Stream.ofNullable(leaving.analysis())
-        .flatMap(analysis -> analysis.caveats().stream())
-        .filter(caveat -> caveat.startsWith(AnalysisHistory.WARNING))
-        .map(caveat -> caveat.substring(AnalysisHistory.WARNING.length()))
-        .findFirst();
+    return (leaving.analysis() == null ? leaving.masks() : leaving.analysis().caveats())
+        .stream()
+            .filter(caveat -> caveat.startsWith(ReleaseGate.WARNING))
+            .map(caveat -> caveat.substring(ReleaseGate.WARNING.length()))
+            .findFirst();
   }
 
   /** All of it for a terminal. */

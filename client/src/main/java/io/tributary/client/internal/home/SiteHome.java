@@ -34,7 +34,7 @@ import java.util.random.RandomGenerator;
  *   outbox/RUN/                 that of a private run, until its round is over
  *   masks/RUN                   the key of a masked run: see {@code MaskFile}
  *   privacy/                    what was given away: see {@link SpendFile}
- *   used-rows/RUN               sketches of the rows that an analysis has used
+ *   used-rows/RUN[+HASH]        sketches of the rows behind a table's exact sums
  *   receipts/RUN/ROUND.receipt  what the coordinator has signed: see {@code ReceiptStore}
  *   log/RUN.tlog                the transparency log of each run: see {@code SiteLog}
  *   state/RUN/                  what a job keeps from round to round: see {@link LocalState}

@@ -180,7 +180,7 @@ public final class ClientTasks {
             storage,
             crash,
             admission.datasets(),
-            admission.history(),
+            admission.gate(),
             admission.classes);
     this.masks =
         ports

@@ -1,8 +1,8 @@
 package io.tributary.client.internal.task;
 
 import io.tributary.client.TaskExecutor;
-import io.tributary.client.internal.analysis.AnalysisHistory;
 import io.tributary.client.internal.analysis.OpenAnalyses;
+import io.tributary.client.internal.analysis.ReleaseGate;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.home.ModelDownload;
 import io.tributary.client.internal.home.Outbox;
@@ -79,6 +79,7 @@ public final class ClientTraining {
   final OpenAnalyses analyses;
   private final SiteClasses classes;
   private final MaskedRepeats repeats;
+  private final ReleaseGate gate;
 
   public ClientTraining(
       SiteName site,
@@ -86,11 +87,12 @@ public final class ClientTraining {
       ClientStorage storage,
       CrashPoint crash,
       SiteDatasets datasets,
-      AnalysisHistory history,
+      ReleaseGate gate,
       SiteClasses classes) {
     this.classes = classes;
+    this.gate = gate;
     this.datasets = datasets;
-    this.analyses = new OpenAnalyses(trainer, datasets, storage::freeze, history);
+    this.analyses = new OpenAnalyses(trainer, datasets, storage::freeze, gate);
     this.site = site;
     this.trainer = trainer;
     this.storage = storage;
@@ -265,6 +267,7 @@ public final class ClientTraining {
     if (job.masksUpdates() && !storage.isSimulated()) {
       storage.requireSameRecords(order, words[HeadSums.wordCount(shape, census)]);
     }
+    gate.admitSolving(order, datasets.policyFor(job));
     HeadSums sums = HeadSums.read(shape, census, words);
     if (!PolicyChecks.lets(datasets.policyFor(job), JobSpec.TRAINING_METRICS.get(0))) {
       sums.withholdTrainingLoss();
@@ -388,6 +391,7 @@ public final class ClientTraining {
       return evaluateOnce(order, model, control);
     }
     JobSpec job = terms.job();
+    gate.admitSolving(order, datasets.policyFor(job));
     float[] weights = weights(model);
     if (job.sentVectorBytes() > 0) {
       weights = Arrays.copyOf(weights, job.modelConfig().layout().parameterCount());

@@ -57,9 +57,7 @@ public final class DataFindings {
    */
   public static Optional<CoarseRows> coarseRows(JobSpec job, SiteData data, int leastCell) {
     try {
-      return Exchanges.areIn(job)
-              && !job.protectsRecords()
-              && job.data().features() != null
+      return Exchanges.sumTableExactly(job)
               && Datasets.atSite(job, data, true).split() instanceof Split.OfRows rows
           ? Optional.of(new CoarseRows(rows.scaled(), rows.training(), rows.persons(), leastCell))
           : Optional.empty();

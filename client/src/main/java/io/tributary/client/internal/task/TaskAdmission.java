@@ -6,7 +6,7 @@ import io.tributary.client.SiteSetup;
 import io.tributary.client.SiteTraining;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.SiteData;
-import io.tributary.client.internal.analysis.AnalysisHistory;
+import io.tributary.client.internal.analysis.ReleaseGate;
 import io.tributary.client.internal.analysis.SiteAnalysis;
 import io.tributary.client.internal.consent.JobExaminer;
 import io.tributary.client.internal.consent.JobExaminer.Finding;
@@ -58,6 +58,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -93,7 +94,7 @@ public final class TaskAdmission implements JobExaminer {
 
   final SiteClasses classes;
   private final ClientStorage storage;
-  private final AnalysisHistory history;
+  private final ReleaseGate gate;
   private final SpendAccount account;
   private final Map<String, Digest> begun = RecentKeys.map(); // the job, by run
   private final Map<String, Long> waitedMillis =
@@ -108,11 +109,11 @@ public final class TaskAdmission implements JobExaminer {
       Function<TransformerConfig, MemoryNeed> memoryNeed,
       Function<JobSpec, Optional<SiteData>> data,
       ClientStorage storage,
-      AnalysisHistory history,
+      ReleaseGate gate,
       Clock clock) {
     this.datasets = datasets;
     this.clock = clock;
-    this.history = history;
+    this.gate = gate;
     this.setup = setup;
     this.trainer = trainer;
     this.memoryNeed = memoryNeed;
@@ -126,8 +127,8 @@ public final class TaskAdmission implements JobExaminer {
     return datasets;
   }
 
-  AnalysisHistory history() {
-    return history;
+  ReleaseGate gate() {
+    return gate;
   }
 
   /**
@@ -402,7 +403,7 @@ public final class TaskAdmission implements JobExaminer {
     if (!SiteDatasets.asks(job, setup.site())) {
       return new Finding(Kind.NOT_ASKED, objection(job).orElseThrow());
     }
-    boolean keepsRows = job.analysis() == null ? begun.containsKey(run) : history.has(run);
+    boolean keepsRows = job.analysis() == null ? begun.containsKey(run) : gate.hasAnalysis(run);
     if (keepsRows && objection(job).isEmpty()) {
       return Finding.FITS;
     }
@@ -420,7 +421,8 @@ public final class TaskAdmission implements JobExaminer {
     Finding finding = new Finding(kind, refusal.getMessage());
     try {
       if (kind == Kind.UNFIT) {
-        finding = history.has(run) ? Finding.FITS : checked(run, job(jobJson), false).finding();
+        finding =
+            gate.hasAnalysis(run) ? Finding.FITS : checked(run, job(jobJson), false).finding();
       }
     } catch (UserErrorException | IllegalArgumentException | ArithmeticException e) {
       return finding; // the job itself cannot be read
@@ -532,7 +534,7 @@ public final class TaskAdmission implements JobExaminer {
                 account.governs(job)
                     ? checkedPrivately(
                         run, publishedRounds(run), job, policy, setup.training(), trainer, account)
-                    : checkedPlainly(run, job, policy, setup.training(), trainer, history));
+                    : checkedPlainly(run, job, policy, setup.training(), trainer, gate));
     if (checked.kind() == Kind.READING) {
       waitedMillis.put(job.name(), clock.millis());
     }
@@ -544,8 +546,8 @@ public final class TaskAdmission implements JobExaminer {
       SitePolicy policy,
       SiteTraining training,
       LocalTrainer trainer,
-      AnalysisHistory history) {
-    return checkedPlainly(null, job, policy, training, trainer, history).check();
+      ReleaseGate gate) {
+    return checkedPlainly(null, job, policy, training, trainer, gate).check();
   }
 
   private static Checked checkedPlainly(
@@ -554,7 +556,7 @@ public final class TaskAdmission implements JobExaminer {
       SitePolicy policy,
       SiteTraining training,
       LocalTrainer trainer,
-      AnalysisHistory history) {
+      ReleaseGate gate) {
     try {
       PolicyChecks.objectionToModel(policy, job).ifPresent(TaskAdmission::refuseFor);
       JobSpec here =
@@ -565,18 +567,18 @@ public final class TaskAdmission implements JobExaminer {
               && (job.model().base() == null
                   || here.local().epochs() == null
                   || BaseFiles.find(job.model().base()).isPresent());
+      Consumer<LocalPlan> steps =
+          plan ->
+              PolicyChecks.objectionToSteps(policy, plan.steps() * job.passes())
+                  .filter(any -> stepsKnown)
+                  .ifPresent(TaskAdmission::refuseSteps);
       SiteCheck found =
           guarded(
               here,
               () ->
                   job.analysis() != null
-                      ? SiteAnalysis.check(run, job, policy, trainer, history)
-                      : trainer.check(
-                          here,
-                          plan ->
-                              PolicyChecks.objectionToSteps(policy, plan.steps() * job.passes())
-                                  .filter(any -> stepsKnown)
-                                  .ifPresent(TaskAdmission::refuseSteps)));
+                      ? SiteAnalysis.check(run, job, policy, trainer, gate)
+                      : gate.checkSolving(run, job, policy, trainer.check(here, steps)));
       // Two counts that differ by one tell of one person.
       SiteCheck told =
           PolicyChecks.givesStatistics(policy)

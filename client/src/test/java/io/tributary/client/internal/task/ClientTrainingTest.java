@@ -9,7 +9,7 @@ import io.netty.buffer.Unpooled;
 import io.tributary.client.FakeCoordinator;
 import io.tributary.client.SitePolicy;
 import io.tributary.client.TestJobs;
-import io.tributary.client.internal.analysis.AnalysisHistory;
+import io.tributary.client.internal.analysis.ReleaseGate;
 import io.tributary.client.internal.home.ModelDownload;
 import io.tributary.client.internal.storage.MemoryStorage;
 import io.tributary.client.internal.terms.ReadyUpdate;
@@ -86,7 +86,7 @@ final class ClientTrainingTest {
         memory,
         CrashPoint.NONE,
         SiteDatasets.single(SitePolicy.DEFAULT),
-        AnalysisHistory.NONE,
+        ReleaseGate.NONE,
         new SiteClasses(any -> Optional.empty()));
   }
 

@@ -3,20 +3,47 @@ package io.tributary.client.internal.analysis;
 import io.tributary.client.SitePolicy;
 import io.tributary.common.analysis.Analysis;
 import io.tributary.common.analysis.methods.Analyses;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.program.AnalysisProgram;
 import java.util.Optional;
 
-/** What a site's policy says of an analysis, whatever the rows are. */
-public final class AnalysisPolicy {
-  private AnalysisPolicy() {}
+/** What a site's policy says of an exact release of a table, whatever the rows are. */
+public final class ReleasePolicy {
+  public static final String NO_STATISTICS =
+      "statistics have no noise and no secure aggregation, and epsilon does not cover them: this site gives them only with policy.statistics: true";
+
+  private ReleasePolicy() {}
+
+  /** A solved model's sums hold the cross tables of its columns, as those of a regression do. */
+  public static Optional<String> objectionToSolving(
+      SitePolicy policy, boolean givesStatistics, JobSpec job) {
+    // With max-epsilon, a site would refuse the trained model too.
+    if (!Exchanges.sumTableExactly(job) || policy.maxEpsilon() != null) {
+      return Optional.empty();
+    } else if (!givesStatistics) {
+      return Optional.of(
+          "the exact sums of a table count the rows of each value, and this site gives such counts only with policy.statistics: true");
+    }
+    AnalysisRules.Method method =
+        job.data().classNames() == null
+            ? AnalysisRules.Method.LINEAR
+            : AnalysisRules.Method.LOGISTIC;
+    return policy.analyses() == null || policy.analyses().contains(method)
+        ? Optional.empty()
+        : Optional.of(
+            "a solved model takes the exact sums of a regression, and this site's policy.analyses does not list %s: state local.head: trained"
+                .formatted(method));
+  }
 
   public static Optional<String> objection(
       SitePolicy policy, boolean givesStatistics, JobSpec job) {
     AnalysisRules rules = job.analysis();
-    if (rules == null) {
-      return Optional.empty();
+    if (job.asksStatistics()) {
+      return givesStatistics ? Optional.empty() : Optional.of(NO_STATISTICS);
+    } else if (rules == null) {
+      return objectionToSolving(policy, givesStatistics, job);
     }
     Analysis<?> analysis = Analyses.of(AnalysisProgram.plan(job));
     String why = null;

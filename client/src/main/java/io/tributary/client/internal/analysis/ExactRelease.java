@@ -1,0 +1,90 @@
+package io.tributary.client.internal.analysis;
+
+import io.tributary.client.SitePolicy;
+import io.tributary.client.data.SiteData;
+import io.tributary.client.data.Table;
+import io.tributary.client.data.TableExamples;
+import io.tributary.client.refusals.Outlook;
+import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.job.JobSpec;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.NullMarked;
+
+/** The exact sums that one job asks of a table. Their rows are sketched when first needed. */
+@NullMarked
+public final class ExactRelease {
+  final JobSpec job;
+  final SitePolicy policy;
+
+  /** Is the same object for as long as the job and its rows are the same. */
+  final Object reading;
+
+  private Supplier<UsedRows> rows;
+
+  ExactRelease(JobSpec job, SitePolicy policy, Object reading, Supplier<UsedRows> rows) {
+    this.job = job;
+    this.policy = policy;
+    this.reading = reading;
+    this.rows = rows;
+  }
+
+  /** Returns that of the first statistics of these columns. */
+  public static ExactRelease ofStatistics(
+      JobSpec job, SitePolicy policy, Table table, List<String> columns) {
+    return new ExactRelease(
+        job,
+        policy,
+        table,
+        () ->
+            new UsedRows(
+                new TableSketches(table).of(IntStream.range(0, table.rows()), columns),
+                null,
+                job.dataset()));
+  }
+
+  /** Returns that of a job which solves a table's model exactly, and is empty for any other. */
+  public static Optional<ExactRelease> ofSolving(
+      JobSpec job, SitePolicy policy, Function<JobSpec, Optional<SiteData>> source) {
+    if (!Exchanges.sumTableExactly(job)) {
+      return Optional.empty();
+    }
+    SiteData data = source.apply(job).filter(SiteData::holdsTable).orElse(null);
+    if (data == null) {
+      if (Boolean.TRUE.equals(policy.refuseSimilarRows())) {
+        throw new TaskRefusedException(
+            "this site's own trainer reads the table, so policy.refuse-similar-rows cannot compare its rows: state local.head: trained",
+            Outlook.UNSUITED.cause(null));
+      }
+      return Optional.empty();
+    }
+    TableExamples examples = data.examples(job, policy.oneClass(), toldByThePlan -> {});
+    if (examples.check().refusal() != null) {
+      throw new TaskRefusedException(examples.check().refusal());
+    }
+    return Optional.of(
+        new ExactRelease(
+            job,
+            policy,
+            examples,
+            () ->
+                new UsedRows(
+                    new TableSketches(data.table().orElseThrow()).of(examples, job.seed()),
+                    null,
+                    job.dataset())));
+  }
+
+  synchronized UsedRows rows() {
+    UsedRows known = rows.get();
+    rows = () -> known; // lets go of the table
+    return known;
+  }
+
+  boolean refusesSimilarRows() {
+    return Boolean.TRUE.equals(policy.refuseSimilarRows());
+  }
+}
