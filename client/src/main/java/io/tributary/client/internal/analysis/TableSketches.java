@@ -40,7 +40,12 @@ final class TableSketches {
 
   /** Returns the sets of sums over all of these rows, in the columns that a job names so. */
   Map<String, RowSet> of(IntStream rows, List<String> names) {
-    return sets(byPerson(rows), columns(names));
+    int[][] persons = byPerson(rows);
+    Map<String, RowSet> sets = new TreeMap<>();
+    for (int column : columns(names)) {
+      sets.put(name(column), set(persons, keys(column)));
+    }
+    return sets;
   }
 
   /** Returns the sets of a solved model. */
@@ -51,16 +56,14 @@ final class TableSketches {
     // Sums without a random part of the rows cannot be subtracted from those of an analysis.
     String suffix = examples.heldOut().count() > 0 ? " as a feature" : "";
     Map<String, RowSet> sets = new TreeMap<>();
-    sets(usable, features).forEach((name, set) -> sets.put(name + suffix, set));
-    // Labels are counted on both sides of the split.
-    sets.putAll(sets(usable, label));
-
-    // Many changed rows may be few training rows. Another seed or column gives an unrelated split.
     long[] whole = keys(label);
+    sets.put(name(label), set(usable, whole)); // labels are counted on both sides of the split
     for (int column : features) {
       long[] keys = keys(column);
+      sets.put(name(column) + suffix, set(usable, keys));
       Arrays.setAll(whole, row -> CounterRandom.deriveSeed(whole[row], keys[row]));
     }
+    // Many changed rows may be few training rows. Another seed or column gives an unrelated split.
     long split = CounterRandom.deriveSeed(seed, CounterRandom.streamOf(sets.keySet().toString()));
     sets.put(
         "training rows (split %08x)".formatted((int) split),
@@ -94,13 +97,8 @@ final class TableSketches {
     return groups;
   }
 
-  private Map<String, RowSet> sets(int[][] persons, int... columns) {
-    Map<String, RowSet> sets = new TreeMap<>();
-    for (int column : columns) {
-      sets.put(
-          UsedRows.CELLS + Words.nameKey(table.names().get(column)), set(persons, keys(column)));
-    }
-    return sets;
+  private String name(int column) {
+    return UsedRows.CELLS + Words.nameKey(table.names().get(column));
   }
 
   private static RowSet set(int[][] persons, long[] keys) {
