@@ -9,6 +9,7 @@ import io.tributary.client.internal.task.DataFindings;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.program.Disclosure;
 import io.tributary.common.wire.ChunkSet;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.v1.Envelope.MessageCase;
@@ -244,5 +245,25 @@ final class ExactReleasesTest extends AskedSite {
             PolicyChecks.objectionToModel(
                 read("data: t.csv\npolicy: {analyses: [logistic]}").policy(), job))
         .isEmpty();
+  }
+
+  @Test
+  void theReviewSaysWhatLeavesAndWhatAWithdrawalShows() throws Exception {
+    start("data: t.csv");
+    assertThat(review(Kind.SOLVED.job("j")))
+        .contains(
+            Disclosure.HEAD_SUMS.text(),
+            Disclosure.SCORES.text(),
+            Disclosure.CHECK_COUNTS.text(),
+            Disclosure.LABELS.text(),
+            "repeated queries",
+            "cross tables",
+            "that person's row")
+        .doesNotContain(Disclosure.PROSE.text());
+    assertThat(review(job("j", "")))
+        .contains(Disclosure.UPDATE.text(), "does not notice such a pair");
+    assertThat(review(privateJob("j", "")))
+        .contains(Disclosure.NOISY_UPDATE.text(), Disclosure.RECORD_COUNT.text())
+        .doesNotContain("withdraws");
   }
 }

@@ -14,6 +14,7 @@ import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
 import io.tributary.common.model.VisionRules;
+import io.tributary.common.program.Disclosure;
 import io.tributary.common.store.Json;
 import io.tributary.training.pretrained.internal.formats.SourceFiles;
 import java.math.BigDecimal;
@@ -64,7 +65,7 @@ record ModelCard(
         ## Privacy
 
         The model%s
-
+        %s
         ## Scores
 
         %s
@@ -88,9 +89,26 @@ record ModelCard(
                     + (history.privacy().status() == ModelPrivacy.Status.PRIVATE
                         ? "\n\nThat is differential privacy: the smaller epsilon is, the less the model can reveal of any one record."
                         : ""),
+                disclosures(),
                 evaluation()
                     .map(this::scores)
                     .orElse("No scores were recorded with this copy of the model."));
+  }
+
+  /** A history records whether a job had noise, but neither its method nor the sites' policies. */
+  private String disclosures() {
+    String items =
+        history.jobs().stream()
+            .filter(job -> !job.simulated())
+            .flatMap(job -> Disclosure.ofTraining(job.dpSgd() != null).stream())
+            .distinct()
+            .sorted()
+            .map(each -> "- " + each.text() + "\n")
+            .collect(Collectors.joining());
+    return items.isEmpty()
+        ? ""
+        : "\n## What left the sites\n\nEach job's method and each site's policy decided which of these left.\n\n"
+            + items;
   }
 
   private String limitations() {

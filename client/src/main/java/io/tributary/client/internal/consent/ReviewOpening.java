@@ -4,12 +4,16 @@ import io.tributary.client.PrivacyAccount;
 import io.tributary.client.UpdateExplanation;
 import io.tributary.client.internal.analysis.ReleaseGate;
 import io.tributary.client.internal.terms.MetricNames;
+import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.HeadNoise;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.internal.DraftedSettings;
+import io.tributary.common.job.internal.JobClasses;
 import io.tributary.common.page.Sheet;
+import io.tributary.common.program.Disclosure;
 import io.tributary.common.program.Release;
 import io.tributary.common.program.RoundProgram;
 import java.util.ArrayList;
@@ -70,16 +74,15 @@ public final class ReviewOpening {
     for (Release release : program.releases()) {
       sentences.addAll(
           switch (release.payload()) {
-            case UPDATE, NOISY_UPDATE -> ofUpdates(job, leaving);
+            case UPDATE, NOISY_UPDATE -> ofUpdates(job, release, leaving);
             case HEAD_SUMS, NOISY_HEAD_SUMS -> HeadSumsReview.sentences(job, release);
             case ANALYSIS_SUMS -> ofAnalysis(job);
           });
     }
     if (program.evaluation() == RoundProgram.Evaluation.STATISTICS) {
+      sentences.add(Disclosure.STATISTICS.text());
       sentences.add(
-          "Exact counts and sums of this site's data leave. The records themselves stay here.");
-      sentences.add(
-          "The coordinator sees this site's own numbers, without noise or secure aggregation.");
+          "The coordinator sees this site's own numbers, without noise. The records themselves stay here.");
     } else if (program.evaluation() == RoundProgram.Evaluation.VALIDATION) {
       if (program.releases().isEmpty()) {
         sentences.add("The job only evaluates a model, so no model update leaves.");
@@ -87,7 +90,7 @@ public final class ReviewOpening {
       if (job.data().heldOutShare() == 1) {
         sentences.add("All of this site's records are its validation set.");
       }
-      sentences.add(ofEvaluations(job, leaving));
+      sentences.addAll(ofEvaluations(job, leaving));
       if (job.protectsRecords()) {
         sentences.add(
             "This site adds noise, which limits what the job reveals of any one record (differential privacy, epsilon %s, delta %s). The number of records is not protected."
@@ -102,7 +105,43 @@ public final class ReviewOpening {
               ? "The rows, texts and images themselves stay here."
               : "A trainer installed at this site computes these numbers. Tributary sends no records, but cannot tell what that trainer puts into the numbers, or what else it does.");
     }
+    Disclosure.outsideRounds(job.protectsRecords()).stream()
+        .filter(each -> concerns(job, each))
+        .forEach(each -> sentences.add(each.text()));
+    if (!job.protectsRecords()) {
+      sentences.add(afterAWithdrawal(job));
+    }
     return sentences;
+  }
+
+  private static boolean concerns(JobSpec job, Disclosure disclosure) {
+    return switch (disclosure) {
+      case ROUGH_SIZE -> TunedDefaults.followsData(job);
+      // The answer may have turned this job's balanced rounds into others.
+      case PROSE -> TunedDefaults.followsData(job) && job.objective() == Objective.LANGUAGE_MODEL;
+      case LABELS ->
+          job.analysis() == null && !job.asksStatistics() && !new JobClasses(job).names().isEmpty();
+      case SEED ->
+          job.analysis() == null && !job.asksStatistics() && job.model().external() != null;
+      default -> true;
+    };
+  }
+
+  private static String afterAWithdrawal(JobSpec job) {
+    if (job.asksStatistics()) {
+      return "If a person withdraws, this site repeats its first answer for each column, because a new one would show that person.";
+    }
+    boolean compared = job.analysis() != null || Exchanges.sumTableExactly(job);
+    return "If a person withdraws and such a job runs again, the difference of the two can show %s. %s Take the records out, and refuse the next job until many persons have changed, unless it has differential privacy."
+        .formatted(
+            compared
+                ? "that person's row"
+                : Exchanges.areIn(job)
+                    ? "the label and the vector of that person's text or image"
+                    : "that person's records",
+            compared
+                ? "This site warns of such a pair, and refuses it with policy.refuse-similar-rows."
+                : "This site does not notice such a pair.");
   }
 
   private static List<String> ofAnalysis(JobSpec job) {
@@ -114,19 +153,21 @@ public final class ReviewOpening {
                 : "With secure aggregation, a coordinator that follows the protocol sees only the totals of %s sites."
                     .formatted(job.round().quorum());
     return List.of(
-        "Exact counts and sums for the analysis %s leave, in %s. The rows themselves stay here."
+        Disclosure.ANALYSIS_SUMS.text(),
+        "Those of the analysis %s leave in %s. The rows themselves stay here."
             .formatted(job.analysis().method(), rounds(job)),
         seen,
-        "The sums have no noise, so targeted or repeated queries can reveal a single row.",
+        HeadSumsReview.NO_NOISE,
         "Every site of the job gets the result.");
   }
 
-  private static List<String> ofUpdates(JobSpec job, UpdateExplanation leaving) {
+  private static List<String> ofUpdates(JobSpec job, Release release, UpdateExplanation leaving) {
     List<String> sentences = new ArrayList<>();
+    sentences.add(Disclosure.of(release.payload()).text());
     sentences.add(
         String.format(
             Locale.ROOT,
-            "In %s, a model update of %,d bytes leaves. It says how training on this site's data has changed the model.",
+            "In %s, a model update of %,d bytes leaves.",
             rounds(job),
             leaving.updateBytes()));
     sentences.add(
@@ -135,8 +176,7 @@ public final class ReviewOpening {
                 .formatted(job.round().quorum())
             : "The coordinator sees this site's own update: there is no secure aggregation.");
     if (!job.protectsRecords()) {
-      sentences.add(
-          "There is no differential privacy at this site, so updates and the model can reveal records that they were trained on.");
+      sentences.add("There is no differential privacy at this site.");
     }
     sentences.add(
         "With each update, the coordinator sees this site's aggregation weight, which follows from its number of examples"
@@ -161,24 +201,12 @@ public final class ReviewOpening {
         .orElse(null);
   }
 
-  private static String ofEvaluations(JobSpec job, UpdateExplanation leaving) {
-    if (leaving.withheld().contains(MetricNames.LOSS)) {
-      return "No result of an evaluation leaves, because this site's policy withholds it.";
-    }
-    return "For each evaluation, the coordinator sees the size of this site's validation set and the loss on it"
-        + (job.protectsRecords()
-            ? ", the loss with noise. It also sees whether a record is a person, and at the end "
-                + (leaving.withheld().isEmpty() ? "one noisy score and " : "")
-                + "the job's privacy cost here."
-            : leaving.withheld().isEmpty()
-                ? ". Where the model has scores, it also sees counts or sums of labels and predictions"
-                    + (job.masksUpdates() || job.rounds() == 0
-                        ? "."
-                        : ", and which classes this site trains on.")
-                    + (job.objective() == Objective.LANGUAGE_MODEL
-                        ? " Of conversations, it sees the number of answers, and how many of them the model gets right."
-                        : "")
-                : ".");
+  private static List<String> ofEvaluations(JobSpec job, UpdateExplanation leaving) {
+    return leaving.withheld().contains(MetricNames.LOSS)
+        ? List.of("No result of an evaluation leaves, because this site's policy withholds it.")
+        : Disclosure.ofValidation(job.protectsRecords(), leaving.withheld().isEmpty()).stream()
+            .map(Disclosure::text)
+            .toList();
   }
 
   private static String rounds(JobSpec job) {

@@ -1,0 +1,88 @@
+package io.tributary.common.program;
+
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Everything that can leave a site about its data. The steward's review and the model card print
+ * these sentences, and {@code DisclosureTest} holds the manual to them.
+ */
+@NullMarked
+public enum Disclosure {
+  UPDATE(
+      "Training sends a model update, which says how the site's data has changed the model, with the number of examples and the training metrics. Without differential privacy, updates and the model can reveal the records that they were trained on."),
+  NOISY_UPDATE("Training by DP-SGD sends a model update with noise, and the number of records."),
+  HEAD_SUMS(
+      "Solving a model's last layer sends exact sums: the number of records of each class, sums of the records' vectors (their mean, spread, gradient and curvature), and losses."),
+  NOISY_HEAD_SUMS(
+      "Solving a last layer under differential privacy sends sums with noise: the counts of the classes, the mean and spread of the records' vectors, gradients and errors."),
+  ANALYSIS_SUMS("An analysis sends exact counts and sums, and boosted trees send histograms."),
+  STATISTICS(
+      "A statistics job sends each column's exact counts, histogram and sums, without noise or secure aggregation."),
+  LOSS("Each evaluation sends the size of the validation set, and the loss on it."),
+  SCORES(
+      "Where a model has scores, an evaluation also sends exact counts or sums of labels, predictions and right answers, even small counts. A classifier that trains without secure aggregation also sends which classes the site has."),
+  NOISY_LOSS(
+      "Each private evaluation sends the size of the validation set, the loss with noise, and whether a record is a person. The last one also sends the job's privacy cost at the site."),
+  NOISY_SCORE("The last private evaluation sends one score with noise."),
+  CHECK(
+      "Asked about a job, a site says whether it would take part, why not, and which of the job's columns it lacks."),
+  CHECK_COUNTS(
+      "For a job without differential privacy, it also names the columns that seem to have another unit. If it gives statistics, it adds its counts of usable records, and of unknown and filled cells."),
+  ROUGH_SIZE(
+      "Before fine-tuning, a site that gives statistics and has over 8,192 examples tells their number, rounded up to a power of two."),
+  PROSE(
+      "Before a language model's job, a site that gives statistics tells whether its texts are prose."),
+  RECORD_COUNT("Asked about a private job, a site tells its exact number of records."),
+  LABELS(
+      "The names of a site's labels that a job lacks leave if its steward sends them. With policy.send-labels, those of enough records leave by themselves, but never for a private job or under a privacy budget."),
+  NAMES("With policy.list-names, a site lists the names of its data sets and columns."),
+  REMARKS("A site reports its steward's decisions with their reasons."),
+  SEED("A site reports whether it has overridden the seed of its own trainer.");
+
+  private final String text;
+
+  Disclosure(String text) {
+    this.text = text;
+  }
+
+  public String text() {
+    return text;
+  }
+
+  public static Disclosure of(Payload payload) {
+    return switch (payload) {
+      case UPDATE -> UPDATE;
+      case NOISY_UPDATE -> NOISY_UPDATE;
+      case HEAD_SUMS -> HEAD_SUMS;
+      case NOISY_HEAD_SUMS -> NOISY_HEAD_SUMS;
+      case ANALYSIS_SUMS -> ANALYSIS_SUMS;
+    };
+  }
+
+  /** Returns what a validation sends, under a policy that withholds the scores or not. */
+  public static List<Disclosure> ofValidation(boolean noisy, boolean withScores) {
+    Disclosure loss = noisy ? NOISY_LOSS : LOSS;
+    return withScores ? List.of(loss, noisy ? NOISY_SCORE : SCORES) : List.of(loss);
+  }
+
+  /** Returns what may leave outside of a job's rounds. */
+  public static List<Disclosure> outsideRounds(boolean noisy) {
+    return noisy
+        ? List.of(CHECK, RECORD_COUNT, LABELS, NAMES, REMARKS, SEED)
+        : List.of(CHECK, CHECK_COUNTS, ROUGH_SIZE, PROSE, LABELS, NAMES, REMARKS, SEED);
+  }
+
+  /** Returns all that a job which trains a model may send, whatever its method. */
+  public static List<Disclosure> ofTraining(boolean noisy) {
+    List<Disclosure> uploads =
+        Stream.of(Payload.values())
+            .filter(each -> (each.isUpdate() || each.isExchange()) && each.hasNoise() == noisy)
+            .map(Disclosure::of)
+            .toList();
+    return Stream.of(uploads, ofValidation(noisy, true), outsideRounds(noisy))
+        .flatMap(List::stream)
+        .toList();
+  }
+}

@@ -1,0 +1,59 @@
+package io.tributary.common.program;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import io.tributary.common.wire.v1.Catalogue;
+import io.tributary.common.wire.v1.CheckAnswer;
+import io.tributary.common.wire.v1.JobRemark;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Test;
+
+@NullMarked
+class DisclosureTest {
+  @Test
+  void theManualListsExactlyWhatCanLeave() throws IOException {
+    String manual = Files.readString(Path.of("../docs/reference/security-questions.md"));
+    List<String> items =
+        manual
+            .substring(manual.indexOf("**3. What leaves?"), manual.indexOf("**4. "))
+            .replace("`", "")
+            .lines()
+            .filter(line -> line.startsWith("- "))
+            .toList();
+    assertThat(items)
+        .zipSatisfy(
+            List.of(Disclosure.values()),
+            (item, each) -> assertThat(item).startsWith("- " + each.text()));
+  }
+
+  @Test
+  void eachUploadOfAProgramHasItsOwnSentence() {
+    assertThat(Stream.of(Payload.values()).map(Disclosure::of)).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void noFieldIsAddedToASitesAnswersUnnoticed() {
+    assertThat(
+            Stream.of(
+                    CheckAnswer.getDescriptor(),
+                    JobRemark.getDescriptor(),
+                    Catalogue.getDescriptor())
+                .map(
+                    message ->
+                        message.getFields().stream()
+                            .map(FieldDescriptor::getName)
+                            .collect(Collectors.joining(" "))))
+        .as("describe the new field in Disclosure, and then list it here")
+        .containsExactly(
+            "id usable_rows missing_columns unknown_values other_units reason obstacle rough_examples unseen_values filled_values prose",
+            "job_digest verdict reason labels mixes_seeds",
+            "datasets remarks");
+  }
+}
