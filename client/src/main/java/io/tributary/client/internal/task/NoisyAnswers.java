@@ -76,16 +76,19 @@ final class NoisyAnswers {
     JobSpec job = terms.job();
     HeadShape shape = Exchanges.layer(job).shape();
     NoisyUpload upload = new NoisyHeadProgram(job).upload();
-    boolean shared = upload.form() == NoisyUpload.Form.WHOLE;
+
     int records = Math.min(upload.maxRecords(), terms.split().training().length);
     SpendFile.Sums plan = storage.account(site).sumNoise(order.id(), job);
     int units = plan.schedule().unitsOf(order.id().round());
     // A plan of release 0.3.0 may have a share of the noise for sums in digits.
-    double sigma = (shared ? plan.ownSigma() : plan.sigma()) / Math.sqrt(units);
+    double sigma =
+        (upload.form() == NoisyUpload.Form.WHOLE ? plan.ownSigma() : plan.sigma())
+            / Math.sqrt(units);
     double[] noisy =
         new PrivateWork(order.id().round(), order.stage(), sigma, 0).run(terms, weights, control);
     // Others rely on shared noise, so no weight may shrink it.
 
+    boolean shared = Exchanges.shareNoise(job);
     boolean byClass = !shared && job.objective() == Objective.CLASSIFICATION;
     boolean census = order.stage().isCensus();
     double[] counts =
