@@ -87,7 +87,7 @@ record ModelCard(
                         : " is ")
                     + escaped(history.privacy().statement())
                     + (history.privacy().status() == ModelPrivacy.Status.PRIVATE
-                        ? "\n\nThat is differential privacy: the smaller epsilon is, the less the model can reveal of any one record."
+                        ? "\n\nThat is differential privacy: the smaller epsilon is, the less the model can reveal of any one record. Epsilon compares the data with the same data in which one record is blank. Between two different records, such as diagnosis A or B, it is about twice as large, or more. It does not hide how many records a site has."
                         : ""),
                 disclosures(),
                 evaluation()

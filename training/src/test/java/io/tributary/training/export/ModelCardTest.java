@@ -36,4 +36,11 @@ class ModelCardTest {
         .doesNotContain(Disclosure.SCORES.text());
     assertThat(card("", true)).doesNotContain("What left");
   }
+
+  @Test
+  void itSaysWhatItsEpsilonCompares() {
+    assertThat(card("privacy: {protect: record, epsilon: 3, delta: 1.0e-5}", true))
+        .contains("one record is blank", "about twice as large");
+    assertThat(card("", true)).doesNotContain("Epsilon compares");
+  }
 }
