@@ -144,7 +144,10 @@ public final class ClientCore {
             storage,
             SiteTrainers.gate(trainer, home, audit),
             ports.clock());
-    this.consent = new SiteConsent(datasets, admission, home, audit, ports.clock());
+    Budgets budgets = new Budgets(setup.budget(), datasets);
+    this.consent =
+        new SiteConsent(
+            datasets, job -> budgets.covering(job) != null, admission, home, audit, ports.clock());
     this.setup = setup;
     this.catalogue =
         new SiteCatalogue(

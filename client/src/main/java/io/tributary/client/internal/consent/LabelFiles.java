@@ -44,9 +44,14 @@ public final class LabelFiles {
 
   /**
    * Keeps what the client has found. A policy sends no label of fewer than {@code least-cell}
-   * records.
+   * records, and none under privacy, where no epsilon would cover it.
    */
-  void found(String digest, String job, Map<String, Integer> unknown, SitePolicy policy) {
+  void found(
+      String digest,
+      String job,
+      Map<String, Integer> unknown,
+      SitePolicy policy,
+      boolean underPrivacy) {
     SortedMap<String, Integer> labels = new TreeMap<>(unknown);
     labels.keySet().removeIf(label -> !JobClasses.canBeClass(label));
     if (labels.keySet().toString().getBytes(StandardCharsets.UTF_8).length > MAX_NAME_BYTES) {
@@ -60,14 +65,24 @@ public final class LabelFiles {
     if (!labels.equals(read(digest + FOUND))) {
       write(digest + FOUND, labels);
     }
-    if (labels.values().removeIf(records -> records < policy.leastCell())
-        && Boolean.TRUE.equals(policy.sendLabels())) {
+    if (!Boolean.TRUE.equals(policy.sendLabels()) || labels.isEmpty()) {
+      return;
+    }
+    if (underPrivacy) {
+      LoggerFactory.getLogger(LabelFiles.class)
+          .warn(
+              "job={} lacks {} labels of this site, and policy.send-labels sends none under privacy: map them by data.labels, or tell the operator yourself",
+              job,
+              labels.size());
+      return;
+    }
+    if (labels.values().removeIf(records -> records < policy.leastCell())) {
       LoggerFactory.getLogger(LabelFiles.class)
           .warn(
               "job={} lacks labels with fewer records than policy.least-cell, whose names are not sent: map them by data.labels, or tell the operator yourself",
               job);
     }
-    if (Boolean.TRUE.equals(policy.sendLabels()) && !sent(digest).containsAll(labels.keySet())) {
+    if (!sent(digest).containsAll(labels.keySet())) {
       release("policy.send-labels", digest, job, labels);
     }
   }

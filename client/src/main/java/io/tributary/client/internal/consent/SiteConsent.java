@@ -30,6 +30,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,6 +57,7 @@ public final class SiteConsent {
   }
 
   private final SiteDatasets datasets;
+  private final Predicate<JobSpec> hasBudget;
   private final JobPolicies policies;
   private final JobExaminer examiner;
   private final ApprovalFiles approvals; // null if nobody is asked
@@ -74,7 +76,13 @@ public final class SiteConsent {
 
   /** The home is null in a simulation, whose policy needs none. */
   public SiteConsent(
-      SiteDatasets datasets, JobExaminer examiner, Path home, Audit audit, Clock clock) {
+      SiteDatasets datasets,
+      Predicate<JobSpec> hasBudget,
+      JobExaminer examiner,
+      Path home,
+      Audit audit,
+      Clock clock) {
+    this.hasBudget = hasBudget;
     this.datasets = datasets;
     this.policies = new JobPolicies(datasets, home);
     this.examiner = examiner;
@@ -224,7 +232,8 @@ public final class SiteConsent {
             finding.declines() || run.job.protectsRecords()
                 ? examiner.unknownLabels(run.job)
                 : Map.of(),
-            policy);
+            policy,
+            run.job.protectsRecords() || hasBudget.test(run.job));
       }
     } catch (UserErrorException e) { // the answer to the job must not depend on the labels
       LOG.warn("run={} the labels that it lacks are not kept: {}", run.id, e.getMessage());
