@@ -4,6 +4,7 @@ import static io.tributary.common.config.UserErrorException.failed;
 
 import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataSource;
+import io.tributary.client.data.DataWatch;
 import io.tributary.client.data.NumericTable;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.SiteStatistics;
@@ -16,6 +17,7 @@ import io.tributary.client.internal.home.RunPrecisions;
 import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.page.BorrowedTrainer;
 import io.tributary.client.internal.privacy.BudgetOverlap;
+import io.tributary.client.internal.privacy.Budgets;
 import io.tributary.client.internal.terms.DatasetNames;
 import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.TaskOrder;
@@ -63,7 +65,6 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -85,17 +86,31 @@ public final class SiteTrainers implements LocalTrainer {
   private BudgetOverlap overlap; // null without a site's file
   private volatile ReleaseGate gate = ReleaseGate.NONE;
 
+  private interface Network {
+    LocalTrainer read(boolean underPrivacy);
+  }
+
   /** The trainers of one data set. */
   private static final class OfDataset {
     final Map<String, LocalTrainer> byProgram = new ConcurrentHashMap<>();
 
     /** By program: makes a network's trainer anew, on its table as that is now. */
-    final Map<String, Supplier<LocalTrainer>> networks = new HashMap<>();
+    final Map<String, Network> networks = new HashMap<>();
+
+    /** By program: a network's trainer for private jobs, whose table may have blank rows. */
+    final Map<String, LocalTrainer> privateNetworks = new ConcurrentHashMap<>();
+
+    boolean demandsPrivacy;
+    Optional<UserErrorException> damageAtStart = Optional.empty();
 
     LocalTrainer texts;
     LocalTrainer statistics;
     DataSource source;
     private TorchTrainer onTorch;
+
+    boolean isPrivate(JobSpec job) {
+      return demandsPrivacy || job.protectsRecords();
+    }
 
     /** A data set may be opened before or after the site has chosen its engine. */
     synchronized LocalTrainer textsOn(TorchTrainer torchOrNull) {
@@ -190,6 +205,10 @@ public final class SiteTrainers implements LocalTrainer {
       datasets.put(name, new DatasetOpening<>(name, () -> openDataset(view, name, engine)));
       try {
         datasets.get(name).openNow();
+        OfDataset opened = datasets.get(name).get();
+        if (!opened.demandsPrivacy && opened.damageAtStart.isPresent()) {
+          throw opened.damageAtStart.get(); // it stays open for private jobs, if the site starts
+        }
       } catch (UserErrorException e) {
         faults.add(
             name.equals(DatasetNames.DEFAULT)
@@ -210,8 +229,11 @@ public final class SiteTrainers implements LocalTrainer {
   private OfDataset openDataset(SiteConfig view, String name, TrainingEngine engine) {
     OfDataset dataset = withPrograms(view, name);
     if (view.data() != null) {
+      DataWatch watch = DataWatch.openWithBlanks(view.data(), view.tokenizerPath());
+      dataset.damageAtStart = watch.first().damage();
       dataset.texts =
-          ModelTrainer.watching(view.data(), view.tokenizerPath(), engine, false)
+          new ModelTrainer(engine)
+              .on(watch)
               .acceptingOneClass(view.policy().oneClass())
               .withLeastCell(view.policy().leastCell());
     }
@@ -229,12 +251,17 @@ public final class SiteTrainers implements LocalTrainer {
               });
     }
     OfDataset dataset = new OfDataset();
+    dataset.demandsPrivacy =
+        Budgets.of(config).covering(name) != null || config.policy().maxEpsilon() != null;
     for (TrainerRules rules : config.trainers()) {
       ProgramFile program = ProgramFile.of(Path.of(rules.program()));
       if (rules.kind() != TrainerRules.Kind.PROCESS) {
-        dataset.networks.put(program.digest(), () -> trainer(rules, program, config, name));
+        dataset.networks.put(
+            program.digest(), underPrivacy -> trainer(rules, program, config, name, underPrivacy));
       }
-      if (dataset.byProgram.put(program.digest(), trainer(rules, program, config, name)) != null) {
+      if (dataset.byProgram.put(
+              program.digest(), trainer(rules, program, config, name, dataset.demandsPrivacy))
+          != null) {
         throw new UserErrorException(
             UserErrorException.Kind.USAGE,
             "trainers names program %s twice, or a copy of it: a job could not tell them apart"
@@ -257,12 +284,18 @@ public final class SiteTrainers implements LocalTrainer {
   }
 
   private static LocalTrainer trainer(
-      TrainerRules rules, ProgramFile program, SiteConfig config, String dataset) {
+      TrainerRules rules,
+      ProgramFile program,
+      SiteConfig config,
+      String dataset,
+      boolean underPrivacy) {
     if (rules.kind() != TrainerRules.Kind.PROCESS) {
       return new NetworkTrainer(
           program,
           rules.kind().network(),
-          NumericTable.read(rules.data()),
+          underPrivacy
+              ? NumericTable.readWithBlanks(rules.data())
+              : NumericTable.read(rules.data()),
           TrainingChoices.threadsOrAllCores(config.training()));
     }
     return new ProcessTrainer(
@@ -367,7 +400,10 @@ public final class SiteTrainers implements LocalTrainer {
       return;
     }
     try {
-      dataset.byProgram.put(external.program(), dataset.networks.get(external.program()).get());
+      (dataset.isPrivate(job) ? dataset.privateNetworks : dataset.byProgram)
+          .put(
+              external.program(),
+              dataset.networks.get(external.program()).read(dataset.isPrivate(job)));
     } catch (UserErrorException e) {
       LOG.warn("job={} {}", job.name(), e.getMessage());
       throw new TaskRefusedException("this site's table cannot be read now: its log says why", e);
@@ -509,7 +545,9 @@ public final class SiteTrainers implements LocalTrainer {
                   dataset.byProgram.size(),
                   job.dataset() == null ? "" : "datasets." + job.dataset() + "."));
     }
-    return trainer;
+    return dataset.isPrivate(job)
+        ? dataset.privateNetworks.getOrDefault(external.program(), trainer)
+        : trainer;
   }
 
   @Override

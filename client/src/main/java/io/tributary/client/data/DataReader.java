@@ -3,6 +3,7 @@ package io.tributary.client.data;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.cells.Words;
 import io.tributary.client.data.internal.files.BadTextException;
+import io.tributary.client.data.internal.files.DamagedRecords;
 import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.client.data.internal.files.DataProblems;
 import io.tributary.client.data.internal.files.DecodingReader;
@@ -54,13 +55,22 @@ public final class DataReader {
 
   /** The same, and tells {@code sites} the site of each row unless it is null. */
   static DataReading read(DataSource stated, DataLimits limits, SiteColumn sites) {
+    return read(stated, limits, sites, DamagedRecords.REFUSED);
+  }
+
+  static DataReading read(
+      DataSource stated, DataLimits limits, SiteColumn sites, DamagedRecords damaged) {
     try (LongWork progress = LongWork.begin("reading the texts", 0)) {
-      return read(stated, limits, sites, progress);
+      return read(stated, limits, sites, damaged, progress);
     }
   }
 
   private static DataReading read(
-      DataSource stated, DataLimits limits, SiteColumn sites, LongWork progress) {
+      DataSource stated,
+      DataLimits limits,
+      SiteColumn sites,
+      DamagedRecords damaged,
+      LongWork progress) {
     DataSource source = stated.asConversations().orElseGet(() -> SourceKeys.completed(stated));
     if (source.holdsTable()) {
       throw new UserErrorException(
@@ -71,7 +81,7 @@ public final class DataReader {
     List<Path> files = FileListing.at(SourceKeys.location(source), limits);
     DataProblems problems = new DataProblems(limits.maxProblems());
     TextCollector collector =
-        new TextCollector(source, limits, problems, Records::person, progress);
+        new TextCollector(source, limits, problems, damaged, Records::person, progress);
     TextFiles texts = new TextFiles(collector, sites);
     if (!source.format().hasColumns()
         && source.format() != DataFormat.CONLL
@@ -92,6 +102,7 @@ public final class DataReader {
             "cannot be read (" + OneLine.of(e) + "): check that it is there and readable");
       }
     }
+    damaged.requireMostSound(collector.rows());
     TextDataset dataset =
         collector
             .texts()

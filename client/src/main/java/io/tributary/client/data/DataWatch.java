@@ -1,5 +1,6 @@
 package io.tributary.client.data;
 
+import io.tributary.client.data.internal.files.DamagedRecords;
 import io.tributary.client.data.internal.files.FileChanges;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
@@ -34,6 +35,7 @@ public final class DataWatch implements AutoCloseable {
   private final DataLimits limits;
   private final ThreadPoolExecutor thread;
   private final SiteData first;
+  private final Reading reading;
 
   // Guarded by this.
   private Future<?> looking;
@@ -47,14 +49,19 @@ public final class DataWatch implements AutoCloseable {
   /** The fingerprint is empty if nothing is there. */
   private record Version(String fingerprint, long expiries) {}
 
-  private DataWatch(
-      DataSource source, Path tokenizer, DataLimits limits, String seen, SiteData first) {
+  private interface Reading {
+    SiteData of(DataLimits limits, SiteData earlierOrNull);
+  }
+
+  private DataWatch(DataSource source, Path tokenizer, DataLimits limits, Reading reading) {
     this.source = source;
     this.tokenizer = tokenizer;
     this.limits = limits;
-    this.seen = new Version(seen, 0);
+    this.reading = reading;
+    // Before the reading, so that what changes meanwhile is seen as a change.
+    this.seen = new Version(FileChanges.look(source, limits), 0);
+    this.first = reading.of(limits, null);
     this.latest = first;
-    this.first = first;
     this.thread =
         new ThreadPoolExecutor(
             1,
@@ -77,9 +84,22 @@ public final class DataWatch implements AutoCloseable {
   }
 
   static DataWatch open(DataSource source, Path tokenizer, DataLimits limits) {
-    // Before the reading, so that what changes meanwhile is seen as a change.
-    String seen = FileChanges.look(source, limits);
-    return new DataWatch(source, tokenizer, limits, seen, SiteData.read(source, tokenizer, limits));
+    return new DataWatch(
+        source,
+        tokenizer,
+        limits,
+        (room, earlier) -> SiteData.read(source, tokenizer, room, earlier, DamagedRecords.REFUSED));
+  }
+
+  /**
+   * Like {@link #open}, but it also gives data with {@linkplain SiteData#damage damaged records}.
+   */
+  public static DataWatch openWithBlanks(DataSource source, Path tokenizer) {
+    return new DataWatch(
+        source,
+        tokenizer,
+        DataLimits.standard(),
+        (room, earlier) -> SiteData.readWithBlanks(source, tokenizer, room, earlier));
   }
 
   private Version version() {
@@ -193,11 +213,8 @@ public final class DataWatch implements AutoCloseable {
     try {
       // Every new job reads a database again, so whatever fitted at the start must fit now.
       read =
-          newest()
-              .readAgain(
-                  source,
-                  tokenizer,
-                  FileChanges.showsAllChanges(source) ? limits.besideOthers() : limits);
+          reading.of(
+              FileChanges.showsAllChanges(source) ? limits.besideOthers() : limits, newest());
       if (!read.tokenizer().equals(first.tokenizer())) {
         why = "the tokenizer has changed, not only the data: start the site again to use them";
       }

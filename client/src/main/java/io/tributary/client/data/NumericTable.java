@@ -1,6 +1,7 @@
 package io.tributary.client.data;
 
 import io.tributary.client.data.cells.Vocabulary;
+import io.tributary.client.data.internal.files.DamagedRecords;
 import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.client.data.internal.files.MemoryBounds;
 import io.tributary.common.config.Kinds;
@@ -41,10 +42,7 @@ public final class NumericTable {
    * @throws UserErrorException naming the file, the line, and what to do
    */
   public static NumericTable read(NumericSource source) {
-    Table table =
-        Table.read(
-            Kinds.with(DataSource.of(source.path()), "format", DataFormat.CSV),
-            DataLimits.standard());
+    Table table = Table.read(fileOf(source), DataLimits.standard());
     // These rows serve private jobs too, in which no row may change how another is read.
     Vocabulary read =
         Vocabulary.ofNames(Objects.requireNonNullElse(source.features(), table.names()));
@@ -75,12 +73,35 @@ public final class NumericTable {
     return of(table, IntStream.range(0, table.rows()).toArray(), source);
   }
 
+  private static DataSource fileOf(NumericSource source) {
+    return Kinds.with(DataSource.of(source.path()), "format", DataFormat.CSV);
+  }
+
+  /** Reads the file for a private job, in which a damaged row stays as one without a label. */
+  public static NumericTable readWithBlanks(NumericSource source) {
+    try {
+      return read(source);
+    } catch (UserErrorException error) {
+      return DamagedRecords.readAgain(
+          error,
+          damaged -> {
+            Table table = Table.withBlanks(fileOf(source), DataLimits.standard(), damaged);
+            return of(table, IntStream.range(0, table.rows()).toArray(), source, damaged);
+          });
+    }
+  }
+
   /**
    * Takes some rows of a table that was read.
    *
    * @throws UserErrorException naming the file, the line, and what to do
    */
   public static NumericTable of(Table table, int[] rows, NumericSource source) {
+    return of(table, rows, source, DamagedRecords.REFUSED);
+  }
+
+  private static NumericTable of(
+      Table table, int[] rows, NumericSource source, DamagedRecords damaged) {
     int width = table.names().size();
     if (width < 2) {
       throw DataErrors.failed(source.path() + " has 1 columns but needs numbers and a label", null);
@@ -112,11 +133,18 @@ public final class NumericTable {
               LOG.warn("{}", doubt);
             });
     float[][] features = new float[rows.length][columns.length];
+    String[] labels = IntStream.of(rows).mapToObj(table.texts(label)).toArray(String[]::new);
+    double[] targets = IntStream.of(rows).mapToDouble(row -> table.number(row, label)).toArray();
     for (int r = 0; r < rows.length; r++) {
       int[] cells = table.cells(rows[r]);
       for (int i = 0; i < columns.length; i++) {
         features[r][i] = table.cellsOf(columns[i]).number(cells[columns[i]]);
-        if (!Float.isFinite(features[r][i])) {
+        if (!Float.isFinite(features[r][i]) && damaged.areBlanked()) {
+          damaged.note(table.file(rows[r]), table.line(rows[r]));
+          features[r][i] = 0;
+          labels[r] = "";
+          targets[r] = Double.NaN;
+        } else if (!Float.isFinite(features[r][i])) {
           throw DataErrors.failed(
               "%s, line %s, has \"%s\" where a number is needed: no network can learn from it"
                   .formatted(
@@ -127,10 +155,8 @@ public final class NumericTable {
         }
       }
     }
-    return new NumericTable(
-        features,
-        IntStream.of(rows).mapToObj(table.texts(label)).toList(),
-        IntStream.of(rows).mapToDouble(row -> table.number(row, label)).toArray());
+    damaged.requireMostSound(rows.length);
+    return new NumericTable(features, List.of(labels), targets);
   }
 
   /** How many rows there are. */

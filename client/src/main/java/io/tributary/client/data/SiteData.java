@@ -1,8 +1,10 @@
 package io.tributary.client.data;
 
+import io.tributary.client.data.internal.files.DamagedRecords;
 import io.tributary.client.data.internal.files.SourceKeys;
 import io.tributary.client.data.internal.images.ImageGroups;
 import io.tributary.client.data.internal.texts.TextStore;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.BaseFiles;
@@ -47,6 +49,7 @@ public final class SiteData {
   private final TextDataset dataset; // null for a table
   private final SiteImages images; // null for all other data
   private BitSet heldOut; // rows; null: each job draws them
+  private UserErrorException damage; // null unless only private jobs can read it
   private double noise; // its deviation
   private Records textRecords; // guarded by this, as the next
   private TableRecords tableRecords;
@@ -216,17 +219,49 @@ public final class SiteData {
     return read(data, tokenizer, DataLimits.standard());
   }
 
-  /** Reads it again. Images that have not changed are not opened. */
-  SiteData readAgain(DataSource data, Path tokenizer, DataLimits limits) {
-    return images != null && SourceKeys.holdsImages(data)
-        ? new SiteData(Table.ofImages(data, limits, images), null)
-        : read(data, tokenizer, limits);
+  static SiteData read(DataSource data, Path tokenizer, DataLimits limits) {
+    return read(data, tokenizer, limits, null, DamagedRecords.REFUSED);
   }
 
-  static SiteData read(DataSource data, Path tokenizer, DataLimits limits) {
-    return data.holdsTable()
-        ? new SiteData(Table.read(data, limits), null)
-        : of(DataReader.read(data, limits).sound(), tokenizer, limits);
+  /** Images that have not changed since the earlier data, which may be null, are not opened. */
+  static SiteData read(
+      DataSource data,
+      Path tokenizer,
+      DataLimits limits,
+      SiteData earlier,
+      DamagedRecords damaged) {
+    if (!data.holdsTable()) {
+      return of(DataReader.read(data, limits, null, damaged).sound(), tokenizer, limits);
+    }
+    if (SourceKeys.holdsImages(data)) {
+      return new SiteData(
+          Table.ofImages(data, limits, earlier == null ? null : earlier.images, damaged), null);
+    }
+    return new SiteData(
+        damaged.areBlanked() ? Table.withBlanks(data, limits, damaged) : Table.read(data, limits),
+        null);
+  }
+
+  /** The same, but damaged records are blank, and the result has their {@link #damage}. */
+  static SiteData readWithBlanks(
+      DataSource data, Path tokenizer, DataLimits limits, SiteData earlier) {
+    try {
+      return read(data, tokenizer, limits, earlier, DamagedRecords.REFUSED);
+    } catch (UserErrorException error) {
+      if (data.database() != null && data.image() == null) {
+        throw error; // the answer to a query has no damaged rows
+      }
+      SiteData blanked =
+          DamagedRecords.readAgain(
+              error, damaged -> read(data, tokenizer, limits, earlier, damaged));
+      blanked.damage = error;
+      return blanked;
+    }
+  }
+
+  /** Why only private jobs may read this data, if so. It names files, and must stay at the site. */
+  public Optional<UserErrorException> damage() {
+    return Optional.ofNullable(damage);
   }
 
   /**

@@ -2,6 +2,7 @@ package io.tributary.client.data;
 
 import io.tributary.client.data.images.Pixels;
 import io.tributary.client.data.images.Preprocessing;
+import io.tributary.client.data.internal.files.DamagedRecords;
 import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.client.data.internal.images.BlankImages;
 import io.tributary.client.data.internal.images.ImageArchive;
@@ -47,7 +48,7 @@ public final class SiteImages {
    */
   public static SortedMap<String, SiteImages> read(DataSource source, @Nullable String siteColumn) {
     SortedMap<String, SiteImages> sites = new TreeMap<>();
-    read(source, DataLimits.standard(), siteColumn, null).images.stream()
+    read(source, DataLimits.standard(), siteColumn, null, DamagedRecords.REFUSED).images.stream()
         .collect(Collectors.groupingBy(image -> Objects.toString(image.site(), "")))
         .forEach((site, own) -> sites.put(site, new SiteImages(own, source.person() != null)));
     return sites;
@@ -57,10 +58,13 @@ public final class SiteImages {
       DataSource source,
       DataLimits limits,
       @Nullable String siteColumn,
-      @Nullable SiteImages earlier) {
+      @Nullable SiteImages earlier,
+      DamagedRecords damaged) {
     List<StoredImage> all =
-        new ImageCheck(source, Records::person, earlier == null ? List.of() : earlier.images)
-            .all(ImageListing.of(source, limits, siteColumn));
+        new ImageCheck(
+                source, Records::person, earlier == null ? List.of() : earlier.images, damaged)
+            .all(ImageListing.of(source, limits, siteColumn, damaged));
+    damaged.requireMostSound(all.size());
     if (all.isEmpty()) {
       throw DataErrors.failed(
           source.path() + " holds no images: name folders of them, or a table that lists them",

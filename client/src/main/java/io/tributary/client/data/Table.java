@@ -6,6 +6,7 @@ import io.tributary.client.data.cells.Numeral;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.cells.Words;
 import io.tributary.client.data.internal.files.BadTextException;
+import io.tributary.client.data.internal.files.DamagedRecords;
 import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.client.data.internal.files.MemoryBounds;
 import io.tributary.client.data.internal.files.RowReader;
@@ -24,7 +25,6 @@ import io.tributary.common.config.Word;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.ImageSize;
 import io.tributary.common.model.Label;
-import io.tributary.common.store.Sha256;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -123,6 +123,7 @@ public final class Table {
   private final NavigableMap<Integer, Path> files = new TreeMap<>(); // by their first rows
   private final TableFiles reader;
   private final Pass pass;
+  private final DamagedRecords damaged;
   private final NumberStyles styles;
   private List<String> header = List.of();
   private ColumnEntries entries;
@@ -142,7 +143,17 @@ public final class Table {
   private Table lastByRecord;
 
   private Table(DataSource source, DataLimits limits, Pass pass, NumberStyles surveyed) {
-    this.reader = new TableFiles(source, limits);
+    this(source, limits, pass, surveyed, DamagedRecords.REFUSED);
+  }
+
+  private Table(
+      DataSource source,
+      DataLimits limits,
+      Pass pass,
+      NumberStyles surveyed,
+      DamagedRecords damaged) {
+    this.reader = new TableFiles(source, limits, damaged);
+    this.damaged = damaged;
     this.pass = pass;
     this.entries = new ColumnEntries(source, List.of());
     this.rules = entries;
@@ -168,7 +179,7 @@ public final class Table {
   /** Surveys all rows, and keeps the first ones, up to so many cells. */
   static Table read(DataSource source, DataLimits limits, boolean exact, long maxCells) {
     if (SourceKeys.holdsImages(source)) {
-      return ofImages(source, limits, null);
+      return ofImages(source, limits, null, DamagedRecords.REFUSED);
     }
     Table table =
         surveyed(
@@ -179,10 +190,28 @@ public final class Table {
               empty.maxCells = maxCells;
               return empty::begin;
             });
-    if (table.rows == 0) {
+    return table.requireRows();
+  }
+
+  private Table requireRows() {
+    if (rows == 0) {
       throw DataErrors.failed(source.path() + " has no rows below its header: give some", null);
     }
-    return table;
+    return this;
+  }
+
+  /** Reads each row by itself, and blanks the damaged ones. */
+  static Table withBlanks(DataSource source, DataLimits limits, DamagedRecords damaged) {
+    Table table = new Table(keepingTotals(source), limits, Pass.BY_CELL, null, damaged);
+    table.reader.read(table::begin);
+    damaged.requireMostSound(table.rows);
+    return table.requireRows();
+  }
+
+  private static DataSource keepingTotals(DataSource source) {
+    return source.footerRows() == null && SourceKeys.completed(source).format() == DataFormat.CSV
+        ? Kinds.with(source, "footer-rows", 0)
+        : source;
   }
 
   /** Makes a table of rows in memory, whose numbers have a decimal point. */
@@ -230,7 +259,8 @@ public final class Table {
   /**
    * Reads the files again for a private job. Which spellings are kept then follows from the job and
    * the site's file: as the first ones of a column, they would let one row change how others are
-   * read. For the same reason neither number formats nor totals are detected.
+   * read. For the same reason neither number formats nor totals are detected, and a damaged row is
+   * blank.
    *
    * @param dealt whether a simulation has dealt out the rows of this table, which must keep their
    *     places
@@ -245,7 +275,7 @@ public final class Table {
                     row ->
                         source.person() != null
                             ? images().get(row).person()
-                            : Records.name(Sha256.hex(picture(row).bytes()) + labels.apply(row)))
+                            : Records.name(pictures.digest(row) + labels.apply(row)))
                 .toArray();
       }
       return this;
@@ -271,16 +301,13 @@ public final class Table {
           .map(Words::valueKey)
           .forEach(known.computeIfAbsent(here.name(), name -> new HashSet<>())::add);
     }
-    boolean keepsTotals =
-        !dealt
-            && source.footerRows() == null
-            && SourceKeys.completed(source).format() == DataFormat.CSV;
     Table table =
         new Table(
-            keepsTotals ? Kinds.with(source, "footer-rows", 0) : source,
+            dealt ? source : keepingTotals(source),
             limits,
             Pass.BY_CELL,
-            null);
+            null,
+            DamagedRecords.blanked());
     LongStream.Builder hashes = LongStream.builder();
     table.reader.read(
         found -> {
@@ -320,6 +347,7 @@ public final class Table {
             sink.row(file, line, RowReader.fitted(cells, all.size()));
           };
         });
+    table.damaged.requireMostSound(table.rows);
     table.recordNames = hashes.build().toArray();
     lastColumns = List.of(features, label, dealt);
     lastByRecord = table;
@@ -329,13 +357,12 @@ public final class Table {
   /** Reads each row's person from the files, because a column keeps only its first values. */
   long[] persons() {
     LongStream.Builder persons = LongStream.builder();
-    Rows.ofTable(
-        source,
-        limits,
-        names -> {
-          int column = Rows.column(names, source.person(), "data.person");
-          return (file, line, cells) -> persons.add(Records.person(cells[column]));
-        });
+    new TableFiles(source, limits, DamagedRecords.blanked())
+        .read(
+            names -> {
+              int column = Rows.column(names, source.person(), "data.person");
+              return (file, line, cells) -> persons.add(Records.person(cells[column]));
+            });
     return persons.build().toArray();
   }
 
@@ -361,9 +388,10 @@ public final class Table {
   }
 
   /** The images of a source. Files that have not changed since the earlier ones are not opened. */
-  static Table ofImages(DataSource source, DataLimits limits, SiteImages earlier) {
+  static Table ofImages(
+      DataSource source, DataLimits limits, SiteImages earlier, DamagedRecords damaged) {
     Table table = new Table(source, limits, Pass.BY_CELL, null);
-    SiteImages images = SiteImages.read(source, limits, null, earlier);
+    SiteImages images = SiteImages.read(source, limits, null, earlier, damaged);
     images.blankWarning(null).ifPresent(LOG::warn);
     table.pictures = new TablePictures(images, source.resize(), limits);
     table.makeColumns(List.of(Objects.requireNonNullElse(source.label(), "label")), Long.MAX_VALUE);

@@ -2,7 +2,9 @@ package io.tributary.client.data;
 
 import io.tributary.client.data.internal.files.MemoryBounds;
 import io.tributary.client.data.internal.images.StoredImage;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.ImageSize;
+import io.tributary.common.store.Sha256;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReferenceArray;
@@ -44,6 +46,15 @@ final class TablePictures {
       }
     }
     return picture;
+  }
+
+  /** A digest of an image's pixels, or of its file if it is too large or has gone. */
+  String digest(int row) {
+    try {
+      return Sha256.hex(get(row).bytes());
+    } catch (IllegalArgumentException | UserErrorException unusable) {
+      return Long.toHexString(images.identity(row));
+    }
   }
 
   /** Why a model of that size cannot read an image, if so. Nothing is decoded. */

@@ -121,8 +121,17 @@ public final class ModelTrainer implements LocalTrainer {
    */
   public static ModelTrainer watching(
       DataSource source, Path tokenizer, TrainingEngine engine, boolean ownsEngine) {
-    DataWatch watch = DataWatch.open(source, tokenizer);
+    DataWatch watch = DataWatch.openWithBlanks(source, tokenizer);
+    if (watch.first().damage().isPresent()) {
+      watch.close();
+      throw watch.first().damage().get();
+    }
     return new ModelTrainer(engine, ownsEngine, watch, List.of(watch.first()));
+  }
+
+  /** A trainer on the data of a watch, which it closes. It borrows this one's engine. */
+  public ModelTrainer on(DataWatch watch) {
+    return new ModelTrainer(engine, false, watch, List.of(watch.first()));
   }
 
   /**
@@ -163,13 +172,24 @@ public final class ModelTrainer implements LocalTrainer {
                           "this site is still reading its data: ask again in a moment",
                           Outlook.READING.cause(null)));
     } catch (UserErrorException e) {
-      throw new TaskRefusedException(
-          "this site's data is gone or cannot be read now: its log says why",
-          Outlook.UNSUITED.cause(e));
+      throw unreadable(e);
     }
     if (now != (candidate == null ? data : candidate).get(0)) {
       candidate = List.of(now);
       refusedFor.clear();
+    }
+  }
+
+  private static TaskRefusedException unreadable(UserErrorException cause) {
+    return new TaskRefusedException(
+        "this site's data is gone or cannot be read now: its log says why",
+        Outlook.UNSUITED.cause(cause));
+  }
+
+  /** Only a private job may take damaged records as blank. */
+  private static void requireSound(SiteData site) {
+    if (site.damage().isPresent()) {
+      throw unreadable(site.damage().get());
     }
   }
 
@@ -207,6 +227,7 @@ public final class ModelTrainer implements LocalTrainer {
     preparations.requireNotRunning(job);
     requireCurrent();
     List<SiteData> newest = candidate == null ? data : candidate;
+    requireSound(newest.get(0));
     SiteCheck table = Datasets.atSite(job, newest.get(0), oneClass).checkColumns().orElse(null);
     if (table != null && table.refusal() != null) {
       return table;
@@ -266,6 +287,7 @@ public final class ModelTrainer implements LocalTrainer {
   public synchronized TableColumns columns(JobSpec job) {
     requireCurrent();
     SiteData site = (candidate == null ? data : candidate).get(0);
+    requireSound(site);
     Datasets.requireTable(job, site);
     return site.columns(job.analysis());
   }
@@ -345,6 +367,7 @@ public final class ModelTrainer implements LocalTrainer {
   }
 
   private LocalPlan plan(JobSpec job, List<SiteData> sites) {
+    sites.forEach(ModelTrainer::requireSound);
     if (sites.size() == 1) {
       preparations.require(job, sites.get(0));
     }

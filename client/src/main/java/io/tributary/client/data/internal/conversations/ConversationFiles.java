@@ -10,6 +10,7 @@ import io.tributary.client.data.Rows;
 import io.tributary.client.data.cells.Numeral;
 import io.tributary.client.data.formats.BinaryTables;
 import io.tributary.client.data.internal.files.BadTextException;
+import io.tributary.client.data.internal.files.DamagedRecords;
 import io.tributary.client.data.internal.files.DataProblems;
 import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.client.data.internal.files.JsonRows;
@@ -118,7 +119,12 @@ public final class ConversationFiles {
       AtomicInteger seen = new AtomicInteger();
       RowReader rows =
           new RowReader(
-              stated, DataLimits.standard(), new DataProblems(0), (in, line, problem) -> {});
+              stated,
+              DataLimits.standard(),
+              new DataProblems(0),
+              (in, line, problem) -> {},
+              DamagedRecords.blanked(),
+              (in, line, person) -> {});
       rows(
           file,
           stated,
@@ -190,7 +196,9 @@ public final class ConversationFiles {
       Path file, DataSource source, RowReader rows, Rows.Sink<Map<String, JsonRows.Value>> sink)
       throws IOException {
     String head = head(file);
-    if (format(file, source) == DataFormat.JSON_LINES && !head.isBlank()) {
+    if (format(file, source) == DataFormat.JSON_LINES
+        && !head.isBlank()
+        && !rows.blanksDamagedRows()) {
       if (FileFormats.ending(file).equals("jsonl") && JSON_ARRAY.matcher(head).lookingAt()) {
         throw new BadTextException(
             "begins with a list, but JSON Lines has an object on each line: if it is one list, rename it to .json");

@@ -37,7 +37,8 @@ record CsvDialect(char delimiter, boolean quotes, boolean spaced, long firstLine
   /**
    * As stated, as a first line {@code sep=;} says, or else the one that fits the first rows best.
    */
-  static CsvDialect detect(Reader in, Path file, DataSource source) throws IOException {
+  static CsvDialect detect(Reader in, Path file, DataSource source, DamagedRecords damaged)
+      throws IOException {
     long firstLine = Objects.requireNonNullElse(source.headerLine(), 1);
     String head = head(in, firstLine + 2L * TableHead.SAMPLED_ROWS);
     Matcher hint = EXCEL_HINT.matcher(head);
@@ -55,7 +56,7 @@ record CsvDialect(char delimiter, boolean quotes, boolean spaced, long firstLine
                   !Boolean.FALSE.equals(source.quotes()),
                   false,
                   Math.max(firstLine, hinted ? 2 : 1))
-              .tryOn(head, source);
+              .tryOn(head, source, damaged);
       best = best == null || order.compare(trial, best) > 0 ? trial : best;
       if (best.fit() == Fit.NAMES_THE_TEXTS) {
         break;
@@ -83,10 +84,16 @@ record CsvDialect(char delimiter, boolean quotes, boolean spaced, long firstLine
     return head.substring(0, whole == 0 ? head.length() : whole);
   }
 
-  private Trial tryOn(String text, DataSource source) throws IOException {
+  private Trial tryOn(String text, DataSource source, DamagedRecords damaged) throws IOException {
     try (CsvRows rows = new CsvRows(new StringReader(text), this, SAMPLED_CHARS)) {
-      TableHead head = new TableHead(rows, source, true);
-      if (head.isEmpty()) {
+      TableHead head =
+          new TableHead(
+              damaged.areBlanked()
+                  ? new ResumingRows(new StringReader(text), this, SAMPLED_CHARS, row -> false)
+                  : rows,
+              source,
+              true);
+      if (head.isEmpty() || head.hasBrokenHeader()) {
         return new Trial(this, Fit.NONE, rows.isTooLong() ? Integer.MAX_VALUE : 0);
       }
       RawRow first = head.first();
@@ -95,7 +102,7 @@ record CsvDialect(char delimiter, boolean quotes, boolean spaced, long firstLine
           && first.extent() > 1
           && Arrays.stream(first.cells(), 1, first.extent())
               .allMatch(cell -> cell.startsWith(" "))) {
-        return new CsvDialect(delimiter, quotes, true, firstLine).tryOn(text, source);
+        return new CsvDialect(delimiter, quotes, true, firstLine).tryOn(text, source, damaged);
       }
       Fit fit = Fit.NONE;
       if (head.namesTheTexts()) {
@@ -132,6 +139,18 @@ record CsvDialect(char delimiter, boolean quotes, boolean spaced, long firstLine
       }
     }
     return -1;
+  }
+
+  /** The number of cells that a row's last line would have by itself. */
+  int widthOfLastLine(RawRow row) {
+    for (int c = row.width() - 1; c >= 0; c--) {
+      String cell = row.cells()[c];
+      int end = Math.max(cell.lastIndexOf('\n'), cell.lastIndexOf('\r'));
+      if (end >= 0) {
+        return row.width() - c + delimitersIn(cell.substring(end) + ".", 0);
+      }
+    }
+    return row.width();
   }
 
   /** Leaves out those of prose: before a space, or with two columns at the end of a line. */

@@ -24,8 +24,13 @@ final class CsvRows implements RawRow.Source, Closeable {
 
   /** Reads from the dialect's first line on. The caller closes {@code in} if this fails. */
   CsvRows(Reader in, CsvDialect dialect, int maxRowChars) throws IOException {
-    skipped = dialect.firstLine() - 1;
-    limit = new RowLimit(below(in, skipped), maxRowChars, dialect.delimiter());
+    this(below(in, dialect.firstLine() - 1), dialect.firstLine() - 1, dialect, maxRowChars);
+  }
+
+  /** Reads what is left of a file after so many lines. */
+  CsvRows(Reader rest, long skipped, CsvDialect dialect, int maxRowChars) throws IOException {
+    this.skipped = skipped;
+    limit = new RowLimit(rest, maxRowChars, dialect.delimiter());
     parser =
         CSVFormat.RFC4180
             .builder()

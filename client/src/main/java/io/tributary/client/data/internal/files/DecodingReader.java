@@ -22,6 +22,9 @@ import java.util.Locale;
  * another encoding is an error.
  */
 public final class DecodingReader extends Reader {
+  /** Stands for wrong bytes. No decoder yields two low surrogates in a row. */
+  static final String UNDECODED = "\uDFFF\uDFFF";
+
   private static final int BUFFER = 16 * 1024;
   private static final char BYTE_ORDER_MARK = '\uFEFF';
 
@@ -30,7 +33,8 @@ public final class DecodingReader extends Reader {
   private final long maxBytes;
   private final CharsetDecoder decoder;
   private final ByteBuffer bytes = ByteBuffer.allocate(BUFFER).flip();
-  private final CharBuffer chars = CharBuffer.allocate(BUFFER).flip();
+  private final CharBuffer chars = CharBuffer.allocate(BUFFER + UNDECODED.length()).flip();
+  private boolean marksErrors;
   private long bytesRead;
   private boolean first = true;
   private boolean exhausted; // no more bytes; a file that grows meanwhile is read to here
@@ -51,6 +55,12 @@ public final class DecodingReader extends Reader {
             .newDecoder()
             .onMalformedInput(CodingErrorAction.REPORT)
             .onUnmappableCharacter(CodingErrorAction.REPORT);
+  }
+
+  /** Has wrong bytes read as {@link #UNDECODED}. */
+  DecodingReader markingErrors() {
+    marksErrors = true;
+    return this;
   }
 
   @Override
@@ -83,7 +93,13 @@ public final class DecodingReader extends Reader {
     }
     chars.clear();
     CoderResult result = decoder.decode(bytes, chars, exhausted);
-    if (result.isError()) {
+    if (result.isError() && marksErrors) {
+      // Only one unit is skipped, because the decoder may count the line's end among the wrong
+      // bytes.
+      int unit = encoding == TextEncoding.UTF_16 || encoding == TextEncoding.UTF_16LE ? 2 : 1;
+      bytes.position(bytes.position() + Math.min(unit, result.length()));
+      chars.put(UNDECODED);
+    } else if (result.isError()) {
       long offset = bytesRead - bytes.remaining();
       throw new BadTextException(
           "is not "

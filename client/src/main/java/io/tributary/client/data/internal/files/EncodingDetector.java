@@ -19,7 +19,7 @@ public final class EncodingDetector {
   private static final int BUFFER = 16 << 10;
 
   /** Western words seldom have so many letters beyond ASCII in a row; other scripts mostly do. */
-  private static final int FOREIGN_RUN = 4;
+  static final int FOREIGN_RUN = 4;
 
   private long line = 1;
   private long utf8Line; // the first of its kind, or 0; as the next
@@ -63,6 +63,15 @@ public final class EncodingDetector {
         detector.scan(bytes, count);
       }
       return detector.verdict();
+    }
+  }
+
+  /**
+   * The stated encoding, or the one that the first bytes show; empty if only the lines can tell.
+   */
+  static Optional<TextEncoding> evident(Path file, TextEncoding stated) throws IOException {
+    try (InputStream in = UnpackedBytes.of(file)) {
+      return stated != TextEncoding.AUTO ? Optional.of(stated) : byBeginning(in.readNBytes(BUFFER));
     }
   }
 

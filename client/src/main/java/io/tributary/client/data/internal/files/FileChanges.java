@@ -1,5 +1,6 @@
 package io.tributary.client.data.internal.files;
 
+import io.tributary.client.data.DataFormat;
 import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Rows;
@@ -97,19 +98,35 @@ public final class FileChanges {
     return Sha256.hex(digest);
   }
 
-  private static void addListed(DataSource source, DataLimits limits, List<Path> files) {
+  private static void addListed(DataSource source, DataLimits limits, List<Path> files)
+      throws IOException {
     Map<Path, NamedFiles> ofTables = new HashMap<>();
-    Rows.ofTable(
-        source,
-        limits,
-        names -> {
-          int column = Rows.column(names, source.image(), "data.image");
-          return (table, line, cells) ->
-              files.addAll(
-                  ofTables
-                      .computeIfAbsent(table, any -> new NamedFiles(table, limits))
-                      .find(cells[column]));
-        });
+    Rows.Sink<String> skipped = (table, line, any) -> {};
+    Rows.Sink<String> listed =
+        (table, line, cell) ->
+            files.addAll(
+                ofTables.computeIfAbsent(table, any -> new NamedFiles(table, limits)).find(cell));
+    // A damaged row must not hide the changes of the others.
+    RowReader rows =
+        new RowReader(
+            source, limits, new DataProblems(0), skipped, DamagedRecords.blanked(), skipped);
+    for (Path file : List.copyOf(files)) {
+      if (SourceKeys.completed(source).format() == DataFormat.JSON_LINES) {
+        rows.objects(
+            file,
+            (table, line, row) -> {
+              JsonRows.Value name = JsonRows.value(row, source.image());
+              listed.row(table, line, name == null ? "" : name.cell());
+            });
+      } else {
+        rows.cells(
+            file,
+            names -> {
+              int column = Rows.column(names, source.image(), "data.image");
+              return (table, line, cells) -> listed.row(table, line, cells[column]);
+            });
+      }
+    }
   }
 
   /** What changes whenever a file does. */

@@ -25,6 +25,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.regex.Pattern;
 
 /** Parses JSON Lines, and lists of objects. A bad row is reported, and the next one is read. */
 public final class JsonRows {
@@ -53,6 +54,7 @@ public final class JsonRows {
   private final DataLimits limits;
   private final Rows.Sink<String> bad;
   private final JsonFactory json;
+  private String current = "";
 
   /** A reader that tells {@code bad} what is wrong with a row. */
   JsonRows(DataLimits limits, Rows.Sink<String> bad) {
@@ -79,7 +81,10 @@ public final class JsonRows {
     try (BoundedLines lines = new BoundedLines(in, limits.maxRowChars())) {
       String line = lines.next();
       for (long number = 1; line != null; number++, line = lines.next()) {
-        if (lines.tooLong()) {
+        current = line;
+        if (line.contains(DecodingReader.UNDECODED)) {
+          bad.row(file, number, "the line is in another encoding");
+        } else if (lines.tooLong()) {
           bad.row(
               file,
               number,
@@ -101,8 +106,22 @@ public final class JsonRows {
     }
   }
 
-  /** Reads a file that begins with a list, one item at a time. Invalid JSON ends the reading. */
-  void readList(Path file, Reader in, Rows.Sink<Map<String, Value>> sink) throws IOException {
+  /** What seems to stand under a key in the line at hand, even if that is no valid JSON. */
+  List<String> guess(String key) {
+    return Pattern.compile("(?i)\"" + Pattern.quote(key) + "\"\\s*:\\s*\"?([^\",}]{1,200})")
+        .matcher(current)
+        .results()
+        .limit(1)
+        .map(found -> found.group(1))
+        .toList();
+  }
+
+  /**
+   * Reads a file that begins with a list, one item at a time. Invalid JSON ends the reading, and is
+   * told to {@code ended}.
+   */
+  void readList(Path file, Reader in, Rows.Sink<Map<String, Value>> sink, Rows.Sink<String> ended)
+      throws IOException {
     try (ItemReader bounded = new ItemReader(in);
         JsonParser parser = json.createParser(bounded)) {
       try {
@@ -124,13 +143,13 @@ public final class JsonRows {
           }
         }
         if (parser.nextToken() != null) {
-          bad.row(
+          ended.row(
               file,
               parser.currentTokenLocation().getLineNr(),
               "the file goes on after its list: put all items into one list");
         }
       } catch (JsonProcessingException e) {
-        bad.row(
+        ended.row(
             file,
             parser.currentLocation().getLineNr(),
             "the list is no valid JSON (%s): mend it".formatted(reason(e)));

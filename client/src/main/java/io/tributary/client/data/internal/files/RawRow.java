@@ -11,7 +11,7 @@ import java.util.stream.Stream;
  * @param line its first, from 1
  * @param lastLine later if a quoted cell has line breaks
  * @param numbers the cells that the file stores as numbers; null in a text file
- * @param fault why the file ends here, or null
+ * @param fault why it cannot be read, or null
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
 record RawRow(long line, long lastLine, String[] cells, BitSet numbers, String fault) {
@@ -21,6 +21,11 @@ record RawRow(long line, long lastLine, String[] cells, BitSet numbers, String f
   interface Source {
     /** The next one, or null at the end. */
     RawRow next() throws IOException;
+  }
+
+  /** Whether its fault leaves the rest of the file unread. */
+  boolean endsFile() {
+    return fault != null && cells.length == 0;
   }
 
   int width() {

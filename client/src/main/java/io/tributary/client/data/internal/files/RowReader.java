@@ -6,6 +6,7 @@ import io.tributary.client.data.DataSource;
 import io.tributary.client.data.FileLayout;
 import io.tributary.client.data.Rows;
 import io.tributary.client.data.TextEncoding;
+import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.common.config.OneLine;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -17,6 +18,12 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * The one reader of files with rows, for tables, labelled texts and predictions alike. It detects
@@ -34,24 +41,88 @@ public final class RowReader {
 
   private final DataSource source;
   private final DataLimits limits;
-  private final Rows.Sink<String> bad;
+  private final Rows.Sink<String> errors;
+  private final Rows.Sink<String> bad = this::refuse;
+  private final DamagedRecords damaged;
+  private final BlankRows blanks;
   private final DataProblems warnings;
   private final Map<Path, FileLayout> layouts = new LinkedHashMap<>();
   private BitSet numbers;
+  private String person; // of the row at hand; null if its cells are not in their places
+  private Supplier<List<String>> likelyIds = List::of; // of that row
   private boolean warnedOfEncoding;
 
   /** A reader that tells {@code bad} what is wrong with a row, and goes on with the next. */
   public RowReader(
       DataSource source, DataLimits limits, DataProblems warnings, Rows.Sink<String> bad) {
+    this(source, limits, warnings, bad, DamagedRecords.REFUSED, bad);
+  }
+
+  /**
+   * A reader that may blank damaged rows. {@code blank} then gets the person of each, or an empty
+   * text, and {@code errors} only what ends a file.
+   */
+  public RowReader(
+      DataSource source,
+      DataLimits limits,
+      DataProblems warnings,
+      Rows.Sink<String> errors,
+      DamagedRecords damaged,
+      Rows.Sink<String> blank) {
     this.source = source;
     this.limits = limits;
     this.warnings = warnings;
-    this.bad = bad;
+    this.errors = errors;
+    this.damaged = damaged;
+    this.blanks = new BlankRows(damaged, blank);
   }
 
   /** Reports a row that its reader cannot use. */
   public void refuse(Path file, long line, String problem) throws IOException {
-    bad.row(file, line, problem);
+    if (!damaged.areBlanked()) {
+      errors.row(file, line, problem);
+    } else if (source.person() == null || person != null) {
+      blanks.add(file, line, Objects.toString(person, ""));
+    } else {
+      blanks.addLater(file, line, likelyIds.get());
+    }
+  }
+
+  /** Keeps track of the persons of the rows that a sink gets, if blank records need that. */
+  private <R> Rows.Sink<R> withPersons(Rows.Sink<R> sink, Function<R, String> personOf) {
+    if (!damaged.areBlanked() || source.person() == null) {
+      return sink;
+    }
+    return (file, line, row) -> {
+      person = personOf.apply(row);
+      blanks.seen(person);
+      try {
+        sink.row(file, line, row);
+      } catch (BadTextException e) {
+        refuse(file, line, e.getMessage());
+      }
+      person = null;
+    };
+  }
+
+  private String personOf(Map<String, JsonRows.Value> object) {
+    JsonRows.Value value = JsonRows.value(object, source.person());
+    return value == null ? "" : value.cell();
+  }
+
+  /** A column's cell as counted from the row's start, and from its end. */
+  private static List<String> likelyCells(RawRow row, int column, int width) {
+    int fromEnd = row.width() - width + column;
+    return (column == 0
+            ? IntStream.of(0)
+            : column == width - 1 ? IntStream.of(fromEnd, column) : IntStream.of(column, fromEnd))
+        .filter(at -> at >= 0 && at < row.width())
+        .mapToObj(at -> row.cells()[at])
+        .toList();
+  }
+
+  public boolean blanksDamagedRows() {
+    return damaged.areBlanked();
   }
 
   /** Of the files that were read. */
@@ -83,11 +154,13 @@ public final class RowReader {
    */
   public void objects(Path file, Rows.Sink<Map<String, JsonRows.Value>> sink) throws IOException {
     JsonRows rows = new JsonRows(limits, bad);
+    likelyIds = () -> rows.guess(source.person());
     if (FileFormats.isJson(file) && beginsList(file)) {
-      rows.readList(file, text(file, "JSON list"), sink);
+      rows.readList(file, text(file, "JSON list"), withPersons(sink, this::personOf), errors);
     } else {
-      rows.read(file, text(file, "JSON Lines"), sink);
+      rows.read(file, text(file, "JSON Lines"), withPersons(sink, this::personOf));
     }
+    blanks.endFile(file);
   }
 
   /**
@@ -107,7 +180,7 @@ public final class RowReader {
       requireColumns(header.width());
       for (RawRow row = binary.next(); row != null; row = binary.next()) {
         try {
-          sink.row(file, row.line(), binary.object(header, row));
+          withPersons(sink, this::personOf).row(file, row.line(), binary.object(header, row));
         } catch (BadTextException e) {
           bad.row(file, row.line(), e.getMessage());
         }
@@ -129,6 +202,7 @@ public final class RowReader {
   /** Reads the sentences of a CoNLL file. */
   public void sentences(Path file, Rows.Sink<AnnotatedText> sink) throws IOException {
     new ConllRows(file, limits, bad, sink).read(text(file, "CoNLL"), source, warnings);
+    blanks.endFile(file);
   }
 
   /** Reads CSV or a binary table, whichever the file holds. */
@@ -153,10 +227,14 @@ public final class RowReader {
     TextEncoding encoding = encoding(file);
     CsvDialect dialect;
     try (Reader in = open(file, encoding)) {
-      dialect = CsvDialect.detect(in, file, source);
+      dialect = CsvDialect.detect(in, file, source, damaged);
     }
-    try (Reader in = open(file, encoding);
-        CsvRows rows = new CsvRows(in, dialect, limits.maxRowChars())) {
+    try (Reader in = open(file, encoding)) {
+      RawRow.Source rows =
+          damaged.areBlanked()
+              ? new ResumingRows(
+                  in, dialect, limits.maxRowChars(), swallowing(file, encoding, dialect))
+              : new CsvRows(in, dialect, limits.maxRowChars());
       TableHead head = new TableHead(rows, source, true);
       int footer = copy(file, head, dialect, header);
       layouts.put(
@@ -171,11 +249,40 @@ public final class RowReader {
     }
   }
 
+  /** Tells rows that two stray quotes have joined from one row, sound or not, with line breaks. */
+  private Predicate<RawRow> swallowing(Path file, TextEncoding encoding, CsvDialect dialect)
+      throws IOException {
+    try (Reader in = open(file, encoding)) {
+      TableHead head =
+          new TableHead(
+              new ResumingRows(in, dialect, limits.maxRowChars(), row -> false), source, true);
+      if (head.isEmpty()) {
+        return row -> false;
+      }
+      int width = head.rowWidth();
+      int columns = head.names().size();
+      return row ->
+          row.line() >= head.first().line()
+              && (row.width() == width
+                  ? source.quotes() == null
+                      && dialect.swallowingCell(row) >= 0
+                      && isTelling(row, columns)
+                  : dialect.widthOfLastLine(row) == width);
+    }
+  }
+
+  private static boolean isTelling(RawRow row, int columns) {
+    return (row.lastLine() - row.line()) * (columns - 1) >= TELLING_DELIMITERS;
+  }
+
   private static String packed(Path file, String format) throws IOException {
     return UnpackedBytes.isGzip(file) ? format + " in gzip" : format;
   }
 
   private TextEncoding encoding(Path file) throws IOException {
+    if (damaged.areBlanked()) {
+      return EncodingDetector.evident(file, source.encoding()).orElse(TextEncoding.AUTO);
+    }
     TextEncoding found = EncodingDetector.of(file, source.encoding(), limits.maxFileBytes());
     if (found == TextEncoding.WINDOWS_1252 && found != source.encoding() && !warnedOfEncoding) {
       warnedOfEncoding = true;
@@ -186,7 +293,12 @@ public final class RowReader {
   }
 
   private Reader open(Path file, TextEncoding encoding) throws IOException {
-    return new DecodingReader(UnpackedBytes.of(file), encoding, limits.maxFileBytes());
+    if (encoding == TextEncoding.AUTO) {
+      return new MixedEncodingReader(UnpackedBytes.of(file), limits);
+    }
+    DecodingReader reader =
+        new DecodingReader(UnpackedBytes.of(file), encoding, limits.maxFileBytes());
+    return damaged.areBlanked() ? reader.markingErrors() : reader;
   }
 
   /**
@@ -204,10 +316,15 @@ public final class RowReader {
       }
       return 0;
     }
+    if (head.hasBrokenHeader()) {
+      throw new BadTextException("has a stray quote in its header: remove it");
+    }
     requireColumns(head.first().width());
     List<String> names = head.names();
     int width = head.rowWidth();
-    Rows.Sink<String[]> sink = header.columns(names);
+    int ids = source.person() == null ? -1 : Vocabulary.ofNames(names).indexOf(source.person());
+    Rows.Sink<String[]> sink =
+        withPersons(header.columns(names), cells -> ids < 0 ? "" : cells[ids]);
     // "Total" is a text like any other.
     TableFooter rows =
         new TableFooter(
@@ -218,8 +335,13 @@ public final class RowReader {
             names.size(),
             (row, warning) -> warnings.warn(file, row.line(), warning));
     for (RawRow row = rows.next(); row != null; row = rows.next()) {
+      RawRow atHand = row;
+      likelyIds = () -> likelyCells(atHand, ids, width);
       if (row.fault() != null) {
         bad.row(file, row.line(), row.fault());
+      } else if (damaged.areBlanked()
+          && Stream.of(row.cells()).anyMatch(cell -> cell.contains(DecodingReader.UNDECODED))) {
+        bad.row(file, row.line(), "the row is in another encoding");
       } else if (dialect != null && (row.width() != width || row.extent() > names.size())) {
         bad.row(file, row.line(), misfit(row, names.size(), width));
       } else if (dialect == null || quotesAreSound(file, row, names, dialect)) {
@@ -227,6 +349,7 @@ public final class RowReader {
         sink.row(file, row.line(), fitted(row.cells(), names.size()));
       }
     }
+    blanks.endFile(file);
     return rows.size();
   }
 
@@ -272,7 +395,7 @@ public final class RowReader {
         ("a quote in column %s closes only in line %d, and the lines up to there look like rows. If it is a stray"
                 + " quote, remove it, or state data.quotes: false (--quotes false). If they are one cell, state data.quotes: true")
             .formatted(OneLine.of(names.get(column)), row.lastLine());
-    if ((row.lastLine() - row.line()) * (names.size() - 1) < TELLING_DELIMITERS) {
+    if (!isTelling(row, names.size())) {
       warnings.warn(file, row.line(), message);
       return true;
     }

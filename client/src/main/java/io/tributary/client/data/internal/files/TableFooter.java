@@ -86,7 +86,7 @@ public final class TableFooter implements RawRow.Source {
       if (!ended) {
         held.add(row);
         heldChars += chars(row);
-        broken = row.fault() != null;
+        broken = row.endsFile();
       }
     }
   }

@@ -32,7 +32,7 @@ final class TableHead implements RawRow.Source {
     this.source = source;
     for (long chars = 0; sample.size() < SAMPLED_ROWS && chars < SAMPLED_CHARS; ) {
       RawRow row = rows.next();
-      if (row == null || row.fault() != null) {
+      if (row == null || row.endsFile()) {
         fault = row;
         break;
       }
@@ -98,6 +98,10 @@ final class TableHead implements RawRow.Source {
     return sample.isEmpty();
   }
 
+  boolean hasBrokenHeader() {
+    return SourceKeys.hasHeader(source) && first().fault() != null;
+  }
+
   /** The header, or without one the first row. */
   RawRow first() {
     return sample.get(header);
@@ -109,7 +113,7 @@ final class TableHead implements RawRow.Source {
   }
 
   private List<String> names(RawRow row) {
-    return IntStream.range(0, row.width())
+    return IntStream.range(0, width(row))
         .mapToObj(
             i -> SourceKeys.hasHeader(source) ? row.cells()[i].strip() : Integer.toString(i + 1))
         .toList();
@@ -127,19 +131,27 @@ final class TableHead implements RawRow.Source {
             .allMatch(Vocabulary.ofNames(names(row))::contains);
   }
 
+  /** Without a header, the first row may be the damaged one. */
+  private int width(RawRow names) {
+    return SourceKeys.hasHeader(source) || sample.size() < 3 ? names.width() : (int) usualWidth();
+  }
+
   /** The median from the header on. */
   long usualWidth() {
     return median(sample.stream().mapToLong(RawRow::width).toArray(), header);
   }
 
-  /** The header's width, or one more if every row below it ends with a spare delimiter. */
+  /** The header's width, or one more if most rows below it end with a spare delimiter. */
   int rowWidth() {
-    int width = first().width();
+    int width = width(first());
     boolean spare =
         sample.size() > header + 2
-            && sample.stream()
-                .skip(header + 1L)
-                .allMatch(row -> row.width() == width + 1 && row.extent() <= width)
+            && 2
+                    * sample.stream()
+                        .skip(header + 1L)
+                        .filter(row -> row.width() == width + 1 && row.extent() <= width)
+                        .count()
+                > sample.size() - header - 1
             && sample.stream().skip(header + 1L).anyMatch(row -> row.extent() == width);
     return spare ? width + 1 : width;
   }

@@ -5,10 +5,12 @@ import io.tributary.client.data.Picture;
 import io.tributary.client.data.cells.Words;
 import io.tributary.client.data.images.Images;
 import io.tributary.client.data.images.Pixels;
+import io.tributary.client.data.internal.files.DamagedRecords;
 import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.client.data.internal.files.FileChanges;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.model.ImageSize;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -59,6 +61,7 @@ public final class ImageCheck {
   private record Checked(List<StoredImage> images, @Nullable String fault) {}
 
   private final DataSource source;
+  private final DamagedRecords damaged;
   private final ToLongFunction<String> persons;
   private final Map<Path, List<StoredImage>> earlier;
   private final NavigableSet<Path> dark = new ConcurrentSkipListSet<>();
@@ -69,7 +72,12 @@ public final class ImageCheck {
    *
    * @param earlier of the reading before; a file that has not changed since is not opened
    */
-  public ImageCheck(DataSource source, ToLongFunction<String> persons, List<StoredImage> earlier) {
+  public ImageCheck(
+      DataSource source,
+      ToLongFunction<String> persons,
+      List<StoredImage> earlier,
+      DamagedRecords damaged) {
+    this.damaged = damaged;
     this.source = source;
     this.persons = persons;
     this.earlier = earlier.stream().collect(Collectors.groupingBy(StoredImage::file));
@@ -156,6 +164,9 @@ public final class ImageCheck {
   }
 
   private Checked check(ImageListing.Listed listed) {
+    if (listed.isBlank()) {
+      return blank(listed);
+    }
     Path file = listed.file();
     List<StoredImage> images = new ArrayList<>(1);
     try {
@@ -207,8 +218,24 @@ public final class ImageCheck {
       }
       return new Checked(images, null);
     } catch (IOException | RuntimeException e) { // decoders throw all kinds on hostile bytes
-      return new Checked(List.of(), fault(file, e));
+      if (!damaged.areBlanked() || IdxFiles.holdsImages(file)) {
+        return new Checked(List.of(), fault(file, e));
+      }
+      damaged.note(file, 0);
+      return blank(listed);
     }
+  }
+
+  /** One black pixel without a label, which keeps the place and the person of a damaged image. */
+  private Checked blank(ImageListing.Listed listed) {
+    long person = listed.person() == null ? 0 : persons.applyAsLong(listed.person());
+    long content = StoredImage.digest(listed.file().toString().getBytes(StandardCharsets.UTF_8));
+    Picture black = new Picture(new ImageSize(1, 1, 1), new byte[1]);
+    return new Checked(
+        List.of(
+            new StoredImage(
+                listed.file(), 1, "", "", person, 0, null, listed.site(), 1, 1, content, 0, black)),
+        null);
   }
 
   private void decode(ImageListing.Listed listed, long stamp, List<StoredImage> into)

@@ -7,11 +7,13 @@ import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.cells.Words;
 import io.tributary.client.data.images.ImageFiles;
 import io.tributary.client.data.internal.files.BadTextException;
+import io.tributary.client.data.internal.files.DamagedRecords;
 import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.client.data.internal.files.FileListing;
 import io.tributary.client.data.internal.files.MemoryBounds;
 import io.tributary.client.data.internal.files.NamedFiles;
 import io.tributary.client.data.internal.files.SourceKeys;
+import io.tributary.client.data.internal.tables.TableFiles;
 import io.tributary.client.data.internal.texts.LabelColumns;
 import io.tributary.client.data.internal.texts.SiteColumn;
 import io.tributary.common.config.OneLine;
@@ -38,8 +40,14 @@ public final class ImageListing {
    * @param label in the site's own words; empty if it has none
    * @param person null without {@code data.person}
    * @param site null without a column of sites
+   * @param isBlank whether it stands for a damaged row, and so names no real file
    */
-  public record Listed(Path file, String label, @Nullable String person, @Nullable String site) {}
+  public record Listed(
+      Path file, String label, @Nullable String person, @Nullable String site, boolean isBlank) {
+    Listed(Path file, String label, @Nullable String person, @Nullable String site) {
+      this(file, label, person, site, false);
+    }
+  }
 
   private final DataSource source;
   private final DataLimits limits;
@@ -49,10 +57,16 @@ public final class ImageListing {
   private final Map<String, String> words = new HashMap<>(); // one string for equal cells
   private final Map<Path, Listed> byFile = new LinkedHashMap<>();
   private final List<String> faults = new ArrayList<>();
+  private final DamagedRecords damaged;
   private int faultCount;
 
   private ImageListing(
-      DataSource source, DataLimits limits, @Nullable String siteColumn, String option) {
+      DataSource source,
+      DataLimits limits,
+      @Nullable String siteColumn,
+      String option,
+      DamagedRecords damaged) {
+    this.damaged = damaged;
     this.option = option;
     this.source = source;
     this.limits = limits;
@@ -66,13 +80,19 @@ public final class ImageListing {
    *     missing
    */
   public static List<Listed> of(DataSource source, DataLimits limits, @Nullable String siteColumn) {
-    ImageListing listing = new ImageListing(source, limits, siteColumn, SiteColumn.OPTION);
+    return of(source, limits, siteColumn, DamagedRecords.REFUSED);
+  }
+
+  public static List<Listed> of(
+      DataSource source, DataLimits limits, @Nullable String siteColumn, DamagedRecords damaged) {
+    ImageListing listing = new ImageListing(source, limits, siteColumn, SiteColumn.OPTION, damaged);
     return source.image() == null ? listing.inFolders() : listing.inTable();
   }
 
   /** The same of a table, with each image's subgroup in place of its site. That may be empty. */
   public static List<Listed> bySubgroup(DataSource source, DataLimits limits, String column) {
-    return new ImageListing(source, limits, column, SiteColumn.SUBGROUPS).inTable();
+    return new ImageListing(source, limits, column, SiteColumn.SUBGROUPS, DamagedRecords.REFUSED)
+        .inTable();
   }
 
   private List<Listed> inFolders() {
@@ -91,7 +111,7 @@ public final class ImageListing {
   }
 
   private List<Listed> inTable() {
-    Rows.ofTable(source, limits, this::columns);
+    new TableFiles(source, limits, damaged).read(this::columns);
     if (faultCount > faults.size()) {
       faults.add("and " + (faultCount - faults.size()) + " more such rows");
     }
@@ -112,6 +132,7 @@ public final class ImageListing {
     int site = siteColumn == null ? -1 : Rows.column(names, siteColumn, option);
     Vocabulary missing = SourceKeys.statedMissing(source);
     return (table, line, cells) -> {
+      String id = person < 0 ? null : missing.contains(cells[person].strip()) ? "" : cells[person];
       try {
         String cell = labels.cell(label.stream().map(at -> Words.strip(cells[at])).toList());
         if (site >= 0 && option.equals(SiteColumn.OPTION) && cells[site].isBlank()) {
@@ -122,10 +143,13 @@ public final class ImageListing {
             new Listed(
                 file(table, cells[image]),
                 missing.contains(cell) ? "" : shared(cell),
-                person < 0 ? null : missing.contains(cells[person].strip()) ? "" : cells[person],
+                id,
                 site < 0 ? null : shared(Words.strip(cells[site]))));
       } catch (BadTextException e) {
-        if (faultCount++ < MAX_NAMED) {
+        if (damaged.areBlanked()) {
+          damaged.note(table, line);
+          add(new Listed(table.resolve("row " + (byFile.size() + 1)), "", id, null, true));
+        } else if (faultCount++ < MAX_NAMED) {
           faults.add(
               OneLine.of(table + " line " + line + ": " + e.getMessage(), Integer.MAX_VALUE));
         }

@@ -6,6 +6,7 @@ import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Rows;
 import io.tributary.client.data.cells.Numeral;
 import io.tributary.client.data.cells.Words;
+import io.tributary.client.data.internal.files.DamagedRecords;
 import io.tributary.client.data.internal.files.SourceKeys;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,7 +43,7 @@ public final class ListedColumns {
     }
     ListedColumns table = new ListedColumns(SourceKeys.completed(stated));
     try {
-      new TableFiles(stated, DataLimits.standard()).read(table::begin);
+      new TableFiles(stated, DataLimits.standard(), DamagedRecords.blanked()).read(table::begin);
       return table.names();
     } catch (Sampled enough) {
       return table.names();

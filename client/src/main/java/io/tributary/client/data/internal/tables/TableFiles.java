@@ -8,6 +8,7 @@ import io.tributary.client.data.FileLayout;
 import io.tributary.client.data.Rows;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.internal.files.BadTextException;
+import io.tributary.client.data.internal.files.DamagedRecords;
 import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.client.data.internal.files.DataProblems;
 import io.tributary.client.data.internal.files.FileFormats;
@@ -40,6 +41,11 @@ public final class TableFiles {
   private IntPredicate storesNumber;
 
   public TableFiles(DataSource stated, DataLimits limits) {
+    this(stated, limits, DamagedRecords.REFUSED);
+  }
+
+  /** A row that is blanked comes with empty cells, but for its person. */
+  public TableFiles(DataSource stated, DataLimits limits, DamagedRecords damaged) {
     this.source = SourceKeys.completed(stated);
     this.limits = limits;
     this.warnings = new DataProblems(limits.maxProblems());
@@ -50,7 +56,9 @@ public final class TableFiles {
             warnings,
             (file, line, problem) -> {
               throw DataErrors.failed(file + " line " + line + ": " + problem, null);
-            });
+            },
+            damaged,
+            this::addBlank);
     this.storesNumber = column -> false;
   }
 
@@ -94,6 +102,17 @@ public final class TableFiles {
     } finally {
       sink = null; // the layouts outlive what took the rows
     }
+  }
+
+  private void addBlank(Path file, long line, String person) throws IOException {
+    if (sink == null) {
+      return; // the keys of JSON are still being collected
+    }
+    String[] cells = RowReader.fitted(new String[0], first.size());
+    if (!person.isEmpty()) {
+      cells[Rows.column(first, source.person(), "data.person")] = person;
+    }
+    sink.row(file, line, cells);
   }
 
   private void objects(Path file, Rows.Sink<String[]> into) throws IOException {

@@ -8,6 +8,7 @@ import io.tributary.client.data.cells.Numeral;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.cells.Words;
 import io.tributary.client.data.internal.files.BadTextException;
+import io.tributary.client.data.internal.files.DamagedRecords;
 import io.tributary.client.data.internal.files.DataProblems;
 import io.tributary.client.data.internal.files.MemoryBounds;
 import io.tributary.client.data.internal.files.SourceKeys;
@@ -43,6 +44,7 @@ public final class TextCollector {
   private final DataSource source;
   private final DataLimits limits;
   private final DataProblems problems;
+  private final DamagedRecords damaged;
   private final ToLongFunction<String> personNames;
   private final CharsetEncoder encoder =
       StandardCharsets.UTF_8
@@ -64,6 +66,7 @@ public final class TextCollector {
       DataSource source,
       DataLimits limits,
       DataProblems problems,
+      DamagedRecords damaged,
       ToLongFunction<String> personNames,
       LongWork progress) {
     this.texts = new TextStore(source.chat() != null);
@@ -71,6 +74,7 @@ public final class TextCollector {
     this.source = source;
     this.limits = limits;
     this.problems = problems;
+    this.damaged = damaged;
     this.personNames = personNames;
     this.missing = SourceKeys.statedMissing(source);
   }
@@ -81,6 +85,10 @@ public final class TextCollector {
 
   DataLimits limits() {
     return limits;
+  }
+
+  DamagedRecords damaged() {
+    return damaged;
   }
 
   DataProblems problems() {
@@ -132,10 +140,7 @@ public final class TextCollector {
     }
     if (problem == null && (unlabelled || text.isBlank())) { // it stays a record of a private job
 
-      countEmpty();
-      if (person != null) {
-        texts.addPerson(personNames.applyAsLong(person), true);
-      }
+      addEmpty(person);
       return false;
     }
     if (problem == null && text.indexOf('\0') >= 0) {
@@ -144,12 +149,28 @@ public final class TextCollector {
     if (problem == null && !append(row, label)) {
       problem = "the text holds half a character (a lone surrogate): mend the row";
     }
-    if (problem != null) {
+    if (problem != null && damaged.areBlanked()) {
+      damaged.note(file, line);
+      addEmpty(person);
+    } else if (problem != null) {
       problems.unreadable(file, line, problem);
     } else if (person != null) {
       texts.addPerson(personNames.applyAsLong(person), false);
     }
     return problem == null;
+  }
+
+  private void addEmpty(String person) {
+    countEmpty();
+    if (person != null) {
+      texts.addPerson(personNames.applyAsLong(person), true);
+    }
+  }
+
+  /** Keeps the place of a damaged row. */
+  void addBlank(String person) {
+    countRow();
+    addEmpty(source.person() == null ? null : person);
   }
 
   /** Counts a row that cannot be read, and says why. */

@@ -44,7 +44,14 @@ public final class TextFiles {
     this.sites = sites;
     this.into = into;
     this.source = into.source();
-    this.rows = new RowReader(source, into.limits(), into.problems(), into::reject);
+    this.rows =
+        new RowReader(
+            source,
+            into.limits(),
+            into.problems(),
+            into::reject,
+            into.damaged(),
+            (file, line, person) -> into.addBlank(person));
   }
 
   /**
@@ -127,6 +134,18 @@ public final class TextFiles {
       UnreadColumns.ofPlainText(file).ifPresent(why -> into.problems().warn(file, why));
     }
     into.countRow();
+    try {
+      readWhole(file, label);
+    } catch (IOException e) {
+      if (!into.damaged().areBlanked()) {
+        throw e;
+      }
+      into.damaged().note(file, 0);
+      into.countEmpty();
+    }
+  }
+
+  private void readWhole(Path file, String label) throws IOException {
     long size = Files.size(file);
     if (size == 0) {
       into.countEmpty();
@@ -178,7 +197,7 @@ public final class TextFiles {
         AnnotatedText row = labels.row(texts, label.stream().map(at -> cells[at]).toList());
         addRow(file, line, row, person < 0 ? null : cells[person], site < 0 ? null : cells[site]);
       } catch (BadTextException e) {
-        into.reject(file, line, e.getMessage());
+        rows.refuse(file, line, e.getMessage());
       }
     };
   }
