@@ -63,7 +63,8 @@ class ClassNamesTest {
     return NAMES.get(row % NAMES.size());
   }
 
-  private static List<String> classesOf(String draft) {
+  private static List<String> classesOf(String printed) {
+    String draft = printed.substring(printed.indexOf("# A draft")); // after the warnings
     return UnresolvedJob.of(draft.getBytes(StandardCharsets.UTF_8), "the draft")
         .map(UnresolvedJob::classes)
         .orElseGet(() -> JobSpec.fromYaml(draft).data().classNames());

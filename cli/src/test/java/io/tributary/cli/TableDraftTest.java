@@ -162,7 +162,7 @@ class TableDraftTest {
   @Test
   void codesOfMissingValuesAreNamedAndSetNoKnot() throws IOException {
     assertThat(draft("k", i -> i == 3 ? 999 : i == 4 ? -9 : 50 + i % 41))
-        .contains("k has -9 and 999", "knots: [50, 65, 90]");
+        .contains("k has -9 and 999", "knots: [50, 65, 80]");
     assertThat(here.run(0, "job new --from ~t.csv --label y --missing-values=999,-9"))
         .doesNotContain("WARNING");
     assertThat(draft("k", i -> 99 - i % 41)).doesNotContain("WARNING");

@@ -35,6 +35,9 @@ final class AnalysisDraft {
   private static final int MAX_COLUMNS = 200;
   private static final int MAX_COLUMNS_OF_TREES = 2_000;
 
+  private static final String NEEDS_ALL_LEVELS =
+      "the draft lists them, because you named the column and the analysis needs all its levels. Every site will see them, unless you merge them by data.columns in the site's file (--config)";
+
   private final Table table;
   private final AnalysisOptions asked;
   private final DraftColumns columns;
@@ -42,10 +45,10 @@ final class AnalysisDraft {
   private final List<String> lines = new ArrayList<>();
   private Optional<String> eventValue = Optional.empty();
 
-  AnalysisDraft(Table table, AnalysisOptions asked, Consumer<DataProblem> warnings) {
+  AnalysisDraft(Table table, String person, AnalysisOptions asked, Consumer<DataProblem> warnings) {
     this.table = table;
     this.asked = asked;
-    this.columns = DraftColumns.asTheSiteNames(table, warnings);
+    this.columns = DraftColumns.asTheSiteNames(table, person, warnings);
     if (!Boolean.FALSE.equals(table.source().header())
         && table.names().stream()
             .allMatch(name -> Words.isMissing(name) || Numeral.of(name).isNumber())) {
@@ -121,6 +124,7 @@ final class AnalysisDraft {
       number("outcome", label);
       codes(label).ifPresent(lines::add);
     } else if (label.isCategory(MAX_CLASSES)) {
+      columns.tellRare(label, label.rare(label.values()), NEEDS_ALL_LEVELS);
       lines.add(
           "outcome: {name: %s, values: %s}"
               .formatted(shortForm(label), JobDraft.words(ColumnRoles.levels(label))));
@@ -299,7 +303,7 @@ final class AnalysisDraft {
               .formatted(column.name(), key, asked.method));
     }
     lines.add(key + ": " + shortForm(column));
-    lines.addAll(DraftColumns.doubts(column));
+    lines.addAll(columns.doubts(column));
   }
 
   private void event(String key, ColumnProfile column) {
@@ -351,6 +355,7 @@ final class AnalysisDraft {
               + column.name()
               + " for a category: name another column");
     }
+    columns.tellRare(column, column.rare(levels), NEEDS_ALL_LEVELS);
     return "{name: " + shortForm(column) + ", values: " + JobDraft.words(levels) + "}";
   }
 
@@ -370,17 +375,7 @@ final class AnalysisDraft {
                     JobDraft.LEFT_OUT
                         + OneLine.of(column.name())
                         + " (it seems to name the sites, as simulate --site-column takes it)")
-                : columns.lines(
-                    column,
-                    () ->
-                        hasTooManyLevels(column)
-                            ? List.of(
-                                JobDraft.LEFT_OUT
-                                    + OneLine.of(column.name())
-                                    + " (too many different values for a category: group them, or take --analysis trees)")
-                            : later.containsKey(column.index())
-                                ? offer(column, later.get(column.index()))
-                                : entry(column)));
+                : columns.lines(column, () -> unasked(column, later)));
       }
       unused.clear();
     }
@@ -402,6 +397,32 @@ final class AnalysisDraft {
     entries.forEach(line -> lines.add("  " + line));
   }
 
+  /** The lines of a column that no option names. */
+  private List<String> unasked(ColumnProfile column, Map<Integer, String> later) {
+    if (hasTooManyLevels(column)) {
+      return List.of(
+          JobDraft.LEFT_OUT
+              + OneLine.of(column.name())
+              + " (too many different values for a category: group them, or take --analysis trees)");
+    }
+    List<String> levels =
+        isNumeric(column)
+            ? List.of()
+            : asked.method == Method.TREES ? column.keptValues() : column.values();
+    List<String> rare = levels.isEmpty() ? levels : column.rare(levels);
+    // Only trees can read a value that the job does not list.
+    if (!rare.isEmpty() && (asked.method != Method.TREES || rare.equals(levels))) {
+      columns.tellRare(
+          column,
+          rare,
+          "the draft leaves the column out. Merge them by data.columns in the site's file (--config), or name it by --covariates");
+      return List.of(DraftColumns.leftOutAsRare(column));
+    }
+    return later.containsKey(column.index())
+        ? offer(column, later.get(column.index()))
+        : entry(column);
+  }
+
   private List<String> offer(ColumnProfile column, String why) {
     return List.of(
         JobDraft.LEFT_OUT
@@ -412,7 +433,7 @@ final class AnalysisDraft {
   private List<String> entry(ColumnProfile column) {
     boolean describes = asked.method == Method.TABLE_ONE;
 
-    List<String> entry = new ArrayList<>(DraftColumns.doubts(column));
+    List<String> entry = new ArrayList<>(columns.doubts(column));
     entry.add(0, "- " + variable(column));
     String name = OneLine.of(column.name());
     codes(column).ifPresent(entry::add);
@@ -432,24 +453,29 @@ final class AnalysisDraft {
     return asked.method != Method.TREES && !column.holdsAmounts() && !column.isCategory();
   }
 
+  private boolean isNumeric(ColumnProfile column) {
+    return (column.holdsAmounts() && !(asked.method == Method.TABLE_ONE && isBinary(column)))
+        || (column.isNumber() && hasTooManyLevels(column));
+  }
+
   private String variable(ColumnProfile column) {
-    if ((column.holdsAmounts() && !(asked.method == Method.TABLE_ONE && isBinary(column)))
-        || (column.isNumber() && hasTooManyLevels(column))) {
+    if (isNumeric(column)) {
       return shortForm(column);
     }
-    if (asked.method != Method.TREES || column.keptValues().isEmpty()) {
-      return category(column) + DraftColumns.valueNotes(column, column.values());
+    if (asked.method != Method.TREES
+        || column.rare(column.keptValues()).equals(column.keptValues())) {
+      return category(column);
     }
-    List<String> kept = column.keptValues().stream().sorted(ColumnRoles.EVENT_LAST).toList();
+    List<String> kept =
+        columns.sharedValues(column).stream().sorted(ColumnRoles.EVENT_LAST).toList();
     String other = DraftColumns.spelled("other", kept);
     Set<String> values = new LinkedHashSet<>(kept);
     values.add(other);
-    return "{name: %s, values: %s, unseen: %s}%s"
-        .formatted(
-            shortForm(column),
-            JobDraft.words(values),
-            Word.yaml(other),
-            DraftColumns.valueNotes(column, kept));
+    if (values.size() == 1) {
+      values.add("unknown"); // a category has two values or more
+    }
+    return "{name: %s, values: %s, unseen: %s}"
+        .formatted(shortForm(column), JobDraft.words(values), Word.yaml(other));
   }
 
   private Optional<String> codes(ColumnProfile column) {
@@ -461,8 +487,10 @@ final class AnalysisDraft {
         ? Optional.of(
             JobDraft.ASSUMED
                 + OneLine.of(column.name())
-                + " is an amount; if it holds codes, write "
-                + category(column))
+                + " is an amount; if it holds codes, "
+                + (column.rare(column.values()).isEmpty()
+                    ? "write " + category(column)
+                    : "list them as its values"))
         : Optional.empty();
   }
 }

@@ -13,22 +13,31 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** What one column of a table holds, as far as the draft of a job needs it. */
 final class ColumnProfile {
   /** Most values of a category that keeps all of them. */
   static final int MAX_VALUES = 50;
 
-  /** A column of so few values keeps its rare ones too. */
+  /** Whoever reads one of these knows the other. */
+  private static final List<Vocabulary> YES_OR_NO =
+      Stream.of(List.of("0", "1"), List.of("no", "yes"), List.of("n", "y"))
+          .map(Vocabulary::ofValues)
+          .toList();
+
+  /** A column of so few values also keeps those below {@link #MIN_KEPT_ROWS}. */
   private static final int FEW_VALUES = 10;
 
   private static final int MAX_KEPT_VALUES = 200;
 
-  /** A rarer value teaches a model little, and a job that names it tells of few people. */
+  /** A rarer value teaches a model little. */
   static final int MIN_KEPT_ROWS = 20;
 
   /** Least rows for each value of a category, in the mean. */
@@ -50,6 +59,8 @@ final class ColumnProfile {
   private static final double MIN_CODE_SHARE = 0.005;
 
   private final Table table;
+  private final Persons persons;
+  private final int rows;
   private final int index;
   private final String jobName; // null unless the site's file has an entry for the column
   private final SiteWording wording; // likewise
@@ -64,7 +75,9 @@ final class ColumnProfile {
   private Boolean holdsAmounts;
 
   /** Looks at the numbers in the first {@code rows} rows. */
-  ColumnProfile(Table table, int index, int rows, String jobName) {
+  ColumnProfile(Table table, Persons persons, int index, int rows, String jobName) {
+    this.persons = persons;
+    this.rows = rows;
     this.table = table;
     this.jobName = jobName;
     this.wording = jobName == null ? null : new SiteWording(table, index, jobName);
@@ -190,7 +203,7 @@ final class ColumnProfile {
 
   /**
    * The values that a predictor tells apart, while it takes the rest as one; none if too few cells
-   * recur for a category.
+   * recur for a category. A draft lists them without the {@link #rare} ones.
    */
   List<String> keptValues() {
     if (keptValues == null) {
@@ -267,25 +280,44 @@ final class ColumnProfile {
     Vocabulary known =
         Vocabulary.ofValues(isCategory(Feature.MAX_VALUES) ? values() : keptValues());
     return IntStream.of(rows)
-        .mapToObj(wording == null ? table.texts(index) : wording::word)
+        .mapToObj(cells())
         .mapToInt(known::indexOf)
         .mapToDouble(at -> at < 0 ? Double.NaN : at)
         .toArray();
   }
 
-  /** The largest 1 or 5 times a power of ten of which the numbers span two. */
-  private double step() {
-    double half = (amounts.getMax() - amounts.getMin()) / 2;
-    double power = Math.pow(10, Math.floor(Math.log10(half)));
-    return 5 * power <= half ? 5 * power : power;
+  private IntFunction<String> cells() {
+    return wording == null ? table.texts(index) : wording::word;
   }
 
-  String range() {
-    // A job takes no narrower range, and none beyond the largest number.
-    double step = Math.max(step(), 10 / Feature.MAX_NUMBER);
-    return "range: [%s, %s]"
-        .formatted(
-            Word.of(Math.max(-Feature.MAX_NUMBER, Math.floor(amounts.getMin() / step) * step)),
-            Word.of(Math.min(Feature.MAX_NUMBER, Math.ceil(amounts.getMax() / step) * step)));
+  /** Each row's number; NaN where it has none, or a code for a missing one. */
+  double[] amountsByRow() {
+    return sample(IntStream.range(0, rows).toArray(), true);
+  }
+
+  Persons persons() {
+    return persons;
+  }
+
+  /** Those of some values that only a few persons have. */
+  List<String> rare(List<String> some) {
+    return YES_OR_NO.stream().anyMatch(pair -> values().stream().allMatch(pair::contains))
+        ? List.of()
+        : persons.rare(some, cells());
+  }
+
+  /** Whether more than a few persons have a missing value. */
+  boolean manyHaveGaps() {
+    Set<String> markers = Set.copyOf(column().missingValues());
+    IntFunction<String> texts = table.texts(index);
+    return !markers.isEmpty() && persons.areMany(row -> markers.contains(texts.apply(row)));
+  }
+
+  /** Whether more than a few persons have a cell that is neither a number nor missing. */
+  boolean manyHaveWords() {
+    Set<String> markers = Set.copyOf(column().missingValues());
+    IntFunction<String> texts = table.texts(index);
+    return words() >= persons.min()
+        && persons.areMany(row -> Double.isNaN(number(row)) && !markers.contains(texts.apply(row)));
   }
 }

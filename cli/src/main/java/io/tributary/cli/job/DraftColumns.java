@@ -6,16 +6,18 @@ import io.tributary.client.data.TableExamples;
 import io.tributary.client.data.cells.Numeral;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.cells.Words;
+import io.tributary.client.data.internal.files.DataProblems;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
 import io.tributary.common.model.Feature;
-import io.tributary.common.wire.SiteCheck;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -28,10 +30,12 @@ final class DraftColumns {
   private final Table table;
   private final Consumer<DataProblem> warnings;
   private final int rows;
+  private final Persons persons;
   private final Vocabulary names;
   private final Map<Integer, String> jobNames = new HashMap<>(); // by column
 
-  DraftColumns(Table table, Consumer<DataProblem> warnings) {
+  /** The column of persons is null unless the site states one. */
+  DraftColumns(Table table, String person, Consumer<DataProblem> warnings) {
     this.table = table;
     this.warnings = warnings;
     if (table.rows() < TableExamples.LEAST_ROWS) {
@@ -40,6 +44,12 @@ final class DraftColumns {
               .formatted(table.rows(), TableExamples.LEAST_ROWS));
     }
     table.decisions().warnings().forEach(warnings);
+    persons = new Persons(table, person);
+    if (persons.count() < Persons.MIN_SHARING) {
+      tell(
+          "the table has only %d persons, so the draft tells of each: draft from more, or from public data"
+              .formatted(persons.count()));
+    }
     rows =
         IntStream.range(0, table.names().size()).anyMatch(this::endsWithSum) && endsWithoutWords()
             ? table.rows() - 1
@@ -59,8 +69,8 @@ final class DraftColumns {
    * The columns with the names, words and units that {@code data.columns} of a site's file gives
    * them.
    */
-  static DraftColumns asTheSiteNames(Table table, Consumer<DataProblem> warnings) {
-    DraftColumns columns = new DraftColumns(table, warnings);
+  static DraftColumns asTheSiteNames(Table table, String person, Consumer<DataProblem> warnings) {
+    DraftColumns columns = new DraftColumns(table, person, warnings);
     if (table.source().columns() != null) {
       for (String name : table.source().columns().keySet()) {
         columns.jobNames.putIfAbsent(
@@ -96,7 +106,7 @@ final class DraftColumns {
   }
 
   ColumnProfile at(int index) {
-    return new ColumnProfile(table, index, rows, jobNames.get(index));
+    return new ColumnProfile(table, persons, index, rows, jobNames.get(index));
   }
 
   /** The column that an option names. */
@@ -140,15 +150,63 @@ final class DraftColumns {
     return entry.get();
   }
 
+  /** Tells the drafter what must not stand in the job. */
+  void tell(String message) {
+    warnings.accept(DataProblems.warning(message));
+  }
+
+  /**
+   * Returns a warning as a comment if it is about many persons. Otherwise only the drafter gets it.
+   */
+  private Optional<String> warning(boolean ofMany, String message) {
+    if (ofMany) {
+      return Optional.of(JobDraft.WARNING + message);
+    }
+    tell(message);
+    return Optional.empty();
+  }
+
+  /** Tells the drafter of rare values and what becomes of them, if there are any. */
+  void tellRare(ColumnProfile column, List<String> rare, String consequence) {
+    if (!rare.isEmpty()) {
+      tell(
+          "%s has values of fewer than %d persons (%s): %s"
+              .formatted(column.name(), persons.min(), DataProblems.some(rare), consequence));
+    }
+  }
+
+  /** The values that a predictor lists. It takes all others as one. */
+  List<String> sharedValues(ColumnProfile column) {
+    List<String> rare = column.rare(column.keptValues());
+    List<String> shared =
+        column.keptValues().stream().filter(value -> !rare.contains(value)).toList();
+    Set<String> others = new LinkedHashSet<>(column.values());
+    shared.forEach(others::remove);
+    if (!others.isEmpty()) {
+      tell(
+          "%s has rare values, which the draft leaves out%s: %s"
+              .formatted(
+                  column.name(),
+                  shared.isEmpty() ? "" : " and counts as other",
+                  DataProblems.some(others)));
+    }
+    return shared;
+  }
+
+  static String leftOutAsRare(ColumnProfile column) {
+    return JobDraft.LEFT_OUT + OneLine.of(column.name()) + " (its values need grouping)";
+  }
+
   /** Comments on a column that is taken. */
-  static List<String> doubts(ColumnProfile column) {
+  List<String> doubts(ColumnProfile column) {
     List<String> lines = new ArrayList<>();
     missingCodes(column).ifPresent(lines::add);
     if (column.holdsAmounts() && column.words() > 0) {
-      lines.add(
-          JobDraft.WARNING
-              + column.name()
-              + " has cells that are no numbers, and is refused until they are mapped: `tributary client data` shows them");
+      warning(
+              column.manyHaveWords(),
+              column.name()
+                  + " has cells that are no numbers, and is refused until they are mapped: `tributary client data` shows them")
+          .ifPresent(lines::add);
     }
 
     return lines;
@@ -167,7 +225,7 @@ final class DraftColumns {
             });
   }
 
-  static Optional<String> missingCodes(ColumnProfile column) {
+  Optional<String> missingCodes(ColumnProfile column) {
     List<String> codes =
         column.holdsAmounts()
             ? column.missingCodes().stream().map(Word::of).toList()
@@ -176,10 +234,10 @@ final class DraftColumns {
                 : List.of();
     return codes.isEmpty()
         ? Optional.empty()
-        : Optional.of(
-            JobDraft.WARNING
-                + "%s has %s, likely for a missing value. If so, list it in data.columns.%s.gaps of the site's file; --missing-values is for a code in all columns"
-                    .formatted(column.name(), String.join(" and ", codes), column.name()));
+        : warning(
+            column.rare(codes).isEmpty(),
+            "%s has %s, likely for a missing value. If so, list it in data.columns.%s.gaps of the site's file; --missing-values is for a code in all columns"
+                .formatted(column.name(), String.join(" and ", codes), column.name()));
   }
 
   UserErrorException refused(String why) {
@@ -190,20 +248,5 @@ final class DraftColumns {
   static String spelled(String word, List<String> values) {
     int at = Vocabulary.ofValues(values).indexOf(word);
     return at < 0 ? word : values.get(at);
-  }
-
-  /** The comments behind the values that a draft lists for a category. */
-  static String valueNotes(ColumnProfile column, List<String> listed) {
-    Vocabulary known = Vocabulary.ofValues(listed);
-    return (column.column().spellings().size() > column.values().size()
-            ? "  # spellings that differ in case or spaces are one value"
-            : "")
-        + (column.column().values().entrySet().stream()
-                .anyMatch(
-                    value ->
-                        value.getValue() < SiteCheck.LEAST_COUNT && known.contains(value.getKey()))
-            ? "  # a value is rare here: may others know of it?"
-            : "")
-        + (listed.size() < column.values().size() ? "  # without the rare values" : "");
   }
 }

@@ -23,9 +23,10 @@ final class DraftGrid {
 
   private DraftGrid() {}
 
-  /** The end is rounded up, so that the job does not tell the longest follow-up. */
+  /** The end lies well beyond all but the few longest follow-ups, and tells nothing of these. */
   static String line(ColumnProfile time) {
-    double longest = time.amounts().getMax();
+    double usual = new DraftedNumber(time).high();
+    double longest = usual > 0 ? 1.1 * usual : 1;
     String name = UnfitColumns.words(time.name());
     // A grid for months also has one year in days or years, so it serves where the name is silent.
     boolean inMonths =

@@ -7,11 +7,13 @@ import java.math.RoundingMode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.DoubleStream;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 
 /**
  * Drafts how a model reads a column of numbers. A job goes to every site, so it gets round numbers
- * near the table's quantiles, and never these themselves.
+ * near the table's quantiles, and never these themselves. The numbers of the few persons at either
+ * end count as the next person's.
  */
 @NullMarked
 final class DraftedNumber {
@@ -21,20 +23,61 @@ final class DraftedNumber {
   /** The rows beyond an outer knot, unless they are over a twentieth of all. */
   private static final double ROWS_A_TAIL = 20;
 
+  private final Persons persons;
+  private final double[] byRow;
   private final double[] sorted;
 
   DraftedNumber(ColumnProfile column) {
-    sorted =
-        column
-            .numbers()
-            .filter(number -> !column.missingCodes().contains(number))
-            .map(number -> Math.max(-Feature.MAX_NUMBER, Math.min(Feature.MAX_NUMBER, number)) + 0)
-            .toArray();
+    persons = column.persons();
+    byRow = DoubleStream.of(column.amountsByRow()).map(DraftedNumber::bounded).toArray();
+    double[] lows = persons.smallest(byRow);
+    double[] negatedHighs = persons.smallest(DoubleStream.of(byRow).map(x -> -x).toArray());
+    if (lows.length < persons.min()) {
+      sorted = new double[] {0};
+      return;
+    }
+    int rank = Math.min(persons.min(), (lows.length + 1) / 2) - 1;
+    double low = lows[rank];
+    double high = -negatedHighs[rank];
+    double spread = -negatedHighs[lows.length / 4] - lows[lows.length / 4];
+    if (lows.length < 3 * persons.min() && spread > 0) {
+      // The two are then so close that rounding by their distance would hardly change them.
+      double step = Math.pow(10, Math.ceil(Math.log10(spread / 2)));
+      sorted =
+          new double[] {
+            bounded(Math.floor(low / step) * step), bounded(Math.ceil(high / step) * step)
+          };
+    } else {
+      sorted =
+          DoubleStream.of(byRow)
+              .filter(Double::isFinite)
+              .map(number -> Math.max(low, Math.min(high, number)) + 0)
+              .sorted()
+              .toArray();
+    }
+  }
+
+  private static double bounded(double number) {
+    return Math.max(-Feature.MAX_NUMBER, Math.min(Feature.MAX_NUMBER, number)) + 0;
+  }
+
+  /** The largest number but for those of a few persons. It must be rounded before it is shown. */
+  double high() {
+    return quantile(1);
+  }
+
+  /** Returns some of the numbers without the extremes of a few persons. NaN stays. */
+  double[] limited(double[] numbers) {
+    return DoubleStream.of(numbers).map(x -> Math.max(quantile(0), Math.min(high(), x))).toArray();
+  }
+
+  boolean isConstant() {
+    return quantile(0) == high();
   }
 
   /** Returns the keys of a feature in a table with so many columns. */
   String feature(int columns) {
-    double[] exact = shares(columns).map(this::quantile).distinct().toArray();
+    double[] exact = withoutLonely(shares(columns).map(this::quantile).distinct().toArray());
     if (exact.length == 1) {
       exact = DoubleStream.of(exact[0], usualException(exact[0])).sorted().toArray();
     }
@@ -58,6 +101,21 @@ final class DraftedNumber {
     return "knots: %s, gap: %s".formatted(knots.stream().map(Word::of).toList(), Word.of(gap));
   }
 
+  /** Drops an inner quantile that is the nearest one for only a few persons. */
+  private double[] withoutLonely(double[] all) {
+    return IntStream.range(0, all.length)
+        .filter(
+            i ->
+                i == 0
+                    || i == all.length - 1
+                    || persons.areMany(
+                        row ->
+                            2 * byRow[row] >= all[i - 1] + all[i]
+                                && 2 * byRow[row] <= all[i] + all[i + 1]))
+        .mapToDouble(i -> all[i])
+        .toArray();
+  }
+
   private DoubleStream shares(int columns) {
     if (sorted.length < ROWS_A_COLUMN * columns) {
       return DoubleStream.of(0.05, 0.5, 0.95);
@@ -67,6 +125,20 @@ final class DraftedNumber {
     return 2 * tail > 0.05
         ? DoubleStream.of(tail, 0.25, 0.5, 0.75, 1 - tail)
         : DoubleStream.of(tail, 0.05, 0.25, 0.5, 0.75, 0.95, 1 - tail);
+  }
+
+  /** Returns a label's range. It has room for usual extremes, but does not cross 0 for that. */
+  String range() {
+    double low = quantile(0);
+    double margin = (high() > low ? high() - low : Math.max(1, Math.abs(low))) / 2;
+    double power = Math.pow(10, Math.floor(Math.log10(margin)));
+    // A job takes no narrower range.
+    double step = Math.max(5 * power <= margin ? 5 * power : power, 10 / Feature.MAX_NUMBER);
+    double from = low < 0 ? low - margin : Math.max(0, low - margin);
+    return "range: [%s, %s]"
+        .formatted(
+            Word.of(bounded(Math.floor(from / step) * step)),
+            Word.of(bounded(Math.ceil((high() + margin) / step) * step)));
   }
 
   /**
@@ -92,10 +164,13 @@ final class DraftedNumber {
     return sorted[(int) Math.round(share * (sorted.length - 1))];
   }
 
-  /** Returns the median of the other numbers in a column that is nearly constant. */
+  /**
+   * Returns the median of the other numbers in a column that is nearly constant. Without any, it
+   * makes one up.
+   */
   private double usualException(double usual) {
     double[] others = DoubleStream.of(sorted).filter(number -> number != usual).toArray();
-    return others.length == 0 ? usual : others[others.length / 2];
+    return others.length == 0 ? (usual == 0 ? 1 : 0) : others[others.length / 2];
   }
 
   /** Returns the number with the fewest digits within a distance. It is never beyond the bounds. */

@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -63,7 +64,13 @@ public final class FineTuningDraft {
    * @throws UserErrorException if the texts make no job
    */
   static String of(
-      TextCorpus corpus, Path from, Wanted wanted, String model, String name, Integer sites) {
+      TextCorpus corpus,
+      Path from,
+      Wanted wanted,
+      String model,
+      String name,
+      Integer sites,
+      Consumer<String> remarks) {
     if (model != null && model.isBlank()) {
       throw usage("--model is empty: name a model, such as " + DEFAULT_MODEL);
     }
@@ -76,7 +83,8 @@ public final class FineTuningDraft {
                     .flatMap(
                         part -> IntStream.range(0, part.textCount()).mapToObj(part::annotated)),
             layout,
-            from);
+            from,
+            remarks);
     Objective objective = task.objective(wanted.objective());
     boolean pairs = wanted.pairs() || corpus.looksLikePairs();
     if (pairs && !task.texts().allMatch(AnnotatedText::isPair)) {
@@ -193,6 +201,7 @@ public final class FineTuningDraft {
                     TreeMap::new,
                     Collectors.counting()));
     List<String> classes = classes(labels, from);
+    task.warnOfRare(labels);
     ClassOrder order = ClassOrder.of(classes, labels);
     List<String> twice =
         labels.keySet().stream().filter(label -> !classes.contains(label)).toList();
@@ -207,8 +216,7 @@ public final class FineTuningDraft {
             ? ""
             : "# WARNING: taken as the same classes in another case or spelling: "
                 + OneLine.of(twice.toString())
-                + "\n")
-        + JobDraft.loneClasses(labels).map(warning -> warning + "\n").orElse("");
+                + "\n");
   }
 
   private static List<String> classes(Map<String, Long> spellings, Path from) {

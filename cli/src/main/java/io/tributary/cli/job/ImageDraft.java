@@ -67,7 +67,7 @@ final class ImageDraft {
         !labels.isEmpty(),
         from
             + " has no image with a label: put them into a folder for each class, or name a table that lists them");
-    TaskDraft task = new TaskDraft(labels::stream, layout, from);
+    TaskDraft task = new TaskDraft(labels::stream, layout, from, remarks);
     Objective objective = task.objective(wanted.objective());
     return """
         # A draft: read it before it goes anywhere. Every site and the coordinator will see it.

@@ -38,6 +38,10 @@ public final class JobDraft {
   static final String WARNING = "# WARNING: ";
   static final String EACH_SITE = "# each site must set ";
 
+  /** A site refuses a plain job that lacks one of its classes, so a draft must list them all. */
+  static final String RARE_CLASSES =
+      "the draft lists them as classes, which every site and every user of the model will see. Check for typing errors and totals (--footer-rows), merge them by data.labels, or take them out of a private job";
+
   private JobDraft() {}
 
   /**
@@ -50,13 +54,25 @@ public final class JobDraft {
    */
   public static String of(
       Table table, String labelName, String name, Integer sites, Consumer<DataProblem> warnings) {
-    TableDraft found = new TableDraft(table, labelName, warnings);
+    return of(table, table.source().person(), labelName, name, sites, warnings);
+  }
+
+  static String of(
+      Table table,
+      String person,
+      String labelName,
+      String name,
+      Integer sites,
+      Consumer<DataProblem> warnings) {
+    TableDraft found = new TableDraft(table, person, labelName, warnings);
     ColumnProfile label = found.label();
     return draft(
         name != null ? name : nameOf(label.name(), "table"),
         found.features(),
         label.name(),
-        found.predictsNumber() ? label.range() + new DraftedNumber(label).label() : null,
+        found.predictsNumber()
+            ? new DraftedNumber(label).range() + new DraftedNumber(label).label()
+            : null,
         ClassOrder.of(label.values(), label.spellings()),
         sites);
   }
@@ -196,19 +212,21 @@ public final class JobDraft {
     return values.stream().map(Word::yaml).toList().toString();
   }
 
-  /** A warning of the classes that only one row has. */
+  /** A warning, for the drafter alone, of the classes of only a few texts or images. */
   static Optional<String> loneClasses(Map<String, Long> spellings) {
+    long min =
+        Math.min(
+            Persons.MIN_SHARING,
+            Math.max(2, spellings.values().stream().mapToLong(count -> count).sum() / 10));
     List<String> lone =
         Vocabulary.merged(spellings).entrySet().stream()
-            .filter(label -> label.getValue() == 1)
+            .filter(label -> label.getValue() < min)
             .map(Map.Entry::getKey)
             .toList();
     return lone.isEmpty()
         ? Optional.empty()
         : Optional.of(
-            WARNING
-                + "only one row has the class "
-                + OneLine.of(lone.toString())
-                + ": is that a typing error, or a row of totals (--footer-rows)?");
+            "fewer than %d records have the labels %s: %s"
+                .formatted(min, OneLine.of(lone.toString()), RARE_CLASSES));
   }
 }

@@ -12,6 +12,7 @@ import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TextCorpus;
 import io.tributary.client.data.internal.conversations.ConversationFiles;
+import io.tributary.client.data.internal.files.DataProblems;
 import io.tributary.client.sources.ImageCorpus;
 import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.OneLine;
@@ -157,7 +158,8 @@ final class JobNewCommand extends Verb {
           from != null && !asksForTexts,
           "--analysis drafts from a table: state --from FILE, without the options for texts");
       return write(
-          new AnalysisDraft(tables.read(from), analysis, this::warn).job(label, name, sites),
+          new AnalysisDraft(tables.read(from), person(), analysis, this::warn)
+              .job(label, name, sites),
           "its columns and values come from your table.");
     }
     Usage.require(
@@ -169,14 +171,7 @@ final class JobNewCommand extends Verb {
       if (images.isPresent()) {
         LiveLine.show("checking the images in " + from.getFileName());
         return write(
-            ImageDraft.of(
-                images.get(),
-                from,
-                wanted,
-                model,
-                name,
-                sites,
-                remark -> warn(new DataProblem(DataProblem.Severity.WARNING, null, null, remark))),
+            ImageDraft.of(images.get(), from, wanted, model, name, sites, this::remark),
             "it tells something about your images' labels.");
       }
     }
@@ -198,7 +193,7 @@ final class JobNewCommand extends Verb {
       }
       if (asksForTexts || source.text() != null || corpus.isPlainlyTexts()) {
         return write(
-            FineTuningDraft.of(corpus, from, wanted, model, name, sites),
+            FineTuningDraft.of(corpus, from, wanted, model, name, sites, this::remark),
             "its classes or its scaling come from your texts.");
       }
     }
@@ -211,7 +206,7 @@ final class JobNewCommand extends Verb {
     String job;
     Table table = from == null ? null : tables.read(from);
     if (table != null) {
-      job = JobDraft.of(table, label, name, sites, this::warn);
+      job = JobDraft.of(table, person(), label, name, sites, this::warn);
     } else {
       JobReader jobs =
           remote.isAsked(tables.config)
@@ -252,6 +247,10 @@ final class JobNewCommand extends Verb {
     return exitCode;
   }
 
+  private String person() {
+    return tables.stated().table(from, true).person();
+  }
+
   private boolean continuesTable() {
     if (model == null || !new File(model).isDirectory()) {
       return false;
@@ -279,6 +278,10 @@ final class JobNewCommand extends Verb {
               "it also names image files: to train on the images, name their column by --image"));
     }
     return Optional.of(corpus).filter(any -> model != null && corpus.hasTable());
+  }
+
+  private void remark(String text) {
+    warn(DataProblems.warning(text));
   }
 
   private void warn(DataProblem warning) {

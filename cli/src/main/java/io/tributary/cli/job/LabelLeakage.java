@@ -23,6 +23,8 @@ final class LabelLeakage {
 
   private final int[] rows;
   private final double[] labels;
+  private final double[]
+      limitedLabels; // one person's extremes would make a correlation by themselves
   private final boolean numeric;
 
   private record Pair(double x, double y) {}
@@ -31,6 +33,7 @@ final class LabelLeakage {
     int count = Math.min(SAMPLED_ROWS, tableRows);
     this.rows = IntStream.range(0, count).map(i -> (int) ((long) i * tableRows / count)).toArray();
     this.labels = label.sample(rows, numeric);
+    this.limitedLabels = numeric ? new DraftedNumber(label).limited(labels) : labels;
     this.numeric = numeric;
   }
 
@@ -39,7 +42,8 @@ final class LabelLeakage {
     boolean few =
         !column.holdsAmounts() || 5 * column.distinctNumbers() <= Math.min(rows.length, 100);
     if (numeric) {
-      return (column.holdsAmounts() && correlates(pairs(cells, labels)))
+      return (column.holdsAmounts()
+              && correlates(pairs(new DraftedNumber(column).limited(cells), limitedLabels)))
           || (few && byThresholds(pairs(labels, cells)));
     }
     // A date of death gives the label away by being there.

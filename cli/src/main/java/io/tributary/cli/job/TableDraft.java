@@ -36,9 +36,9 @@ final class TableDraft {
    *
    * @throws UserErrorException if it makes no job
    */
-  TableDraft(Table table, String labelName, Consumer<DataProblem> warnings) {
+  TableDraft(Table table, String person, String labelName, Consumer<DataProblem> warnings) {
     this.table = table;
-    columns = new DraftColumns(table, warnings);
+    columns = new DraftColumns(table, person, warnings);
     label = columns.named(labelName, "--label");
     if (!Feature.isWord(label.name())) {
       throw columns.refused(
@@ -97,20 +97,25 @@ final class TableDraft {
             table,
             "Validation scores may then be too good, and under DP-SGD each site must state data.person")
         .forEach(warning -> lines.add(JobDraft.WARNING + warning));
-    DraftColumns.missingCodes(label).ifPresent(lines::add);
+    columns.missingCodes(label).ifPresent(lines::add);
     if (!predictsNumber()) {
-      JobDraft.loneClasses(label.column().spellings()).ifPresent(lines::add);
+      columns.tellRare(label, label.rare(label.values()), JobDraft.RARE_CLASSES);
     }
     return lines;
   }
 
   private List<String> lines(ColumnProfile column, LabelLeakage leakage) {
+    boolean isAmount = column.holdsAmounts() && !column.isFlag();
+    List<String> shared = isAmount ? List.of() : columns.sharedValues(column);
+    if (!isAmount && shared.isEmpty()) {
+      return List.of(DraftColumns.leftOutAsRare(column));
+    }
     List<String> lines = new ArrayList<>();
     lines.add(
         "- {name: "
             + Word.yaml(column.name())
-            + (column.holdsAmounts() && !column.isFlag() ? number(column) : category(column)));
-    lines.addAll(DraftColumns.doubts(column));
+            + (isAmount ? number(column) : category(column, shared)));
+    lines.addAll(columns.doubts(column));
     if (leakage.isIn(column)) {
       lines.add(
           JobDraft.WARNING
@@ -121,22 +126,25 @@ final class TableDraft {
   }
 
   private String number(ColumnProfile column) {
-    return ", " + new DraftedNumber(column).feature(table.names().size()) + "}";
+    DraftedNumber drafted = new DraftedNumber(column);
+    if (drafted.isConstant()) {
+      columns.tell(
+          column.name()
+              + " varies in only a few persons, so its knots are made up: state some that fit all sites");
+    }
+    return ", " + drafted.feature(table.names().size()) + "}";
   }
 
   /** Other sites will have values that this table lacks, and missing ones where it has none. */
-  private static String category(ColumnProfile column) {
-    List<String> kept = column.keptValues();
+  private static String category(ColumnProfile column, List<String> kept) {
     String other = DraftColumns.spelled("other", kept);
-    String gap = column.column().gaps() > 0 ? DraftColumns.spelled("unknown", kept) : other;
+    // Beside a single value, "other" is the finding, and a missing value must not pass for it.
+    String gap =
+        column.manyHaveGaps() || kept.size() == 1 ? DraftColumns.spelled("unknown", kept) : other;
     Set<String> values = new LinkedHashSet<>(kept);
     values.add(gap);
     values.add(other);
-    return ", values: %s, gap: %s, unseen: %s}%s"
-        .formatted(
-            JobDraft.words(values),
-            Word.yaml(gap),
-            Word.yaml(other),
-            DraftColumns.valueNotes(column, kept));
+    return ", values: %s, gap: %s, unseen: %s}"
+        .formatted(JobDraft.words(values), Word.yaml(gap), Word.yaml(other));
   }
 }

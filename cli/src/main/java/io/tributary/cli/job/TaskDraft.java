@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -38,9 +39,15 @@ final class TaskDraft {
   private final Supplier<Stream<AnnotatedText>> texts;
   private final LabelLayout layout;
   private final Path from;
+  private final Consumer<String> remarks;
 
   /** An image counts as an empty text with its label. */
-  TaskDraft(Supplier<Stream<AnnotatedText>> texts, LabelLayout layout, Path from) {
+  TaskDraft(
+      Supplier<Stream<AnnotatedText>> texts,
+      LabelLayout layout,
+      Path from,
+      Consumer<String> remarks) {
+    this.remarks = remarks;
     this.texts = texts;
     this.layout = layout;
     this.from = from;
@@ -48,6 +55,10 @@ final class TaskDraft {
 
   Stream<AnnotatedText> texts() {
     return texts.get();
+  }
+
+  void warnOfRare(Map<String, Long> labels) {
+    JobDraft.loneClasses(labels).ifPresent(remarks);
   }
 
   /** The labels of the texts that have just one. */
@@ -175,6 +186,7 @@ final class TaskDraft {
         !types.keySet().stream().allMatch(type -> Numeral.of(type).isNumber()),
         from
             + " has numbers for tags: name them by data.labels in the file of --config, such as {0: O, 1: B-PER, 2: I-PER}");
+    warnOfRare(types);
     return JobDraft.values(types);
   }
 

@@ -69,6 +69,7 @@ final class UnfitColumns {
       return Optional.of("dates or times: derive an age or a duration from them");
     }
     if (IDENTIFIER.matcher(name).matches()
+        || column.persons().areStatedIn(column.index())
         || namesPeople(column, name)
         || (KEY.matcher(name).matches() && column.keptValues().isEmpty())
         || (column.holdsAmounts() && numbersRecords(column, name))) {
@@ -84,6 +85,9 @@ final class UnfitColumns {
           column.mostly(WITH_UNIT.asMatchPredicate())
               ? "numbers with a unit: save them without it"
               : "free text, names or identifiers: too many different values for a category");
+    }
+    if (PersonNames.areIn(column)) {
+      return Optional.of("it seems to hold names of people");
     }
     int words = NOTE_NAME.matcher(name).matches() ? 2 : SENTENCE_WORDS;
     return column.mostly(value -> value.split(" ", -1).length >= words)
