@@ -58,8 +58,12 @@ abstract class Consortium extends VirtualFederation {
 
   @Override
   void start(String site) {
-    policy = site.equals("d") ? policyOfD : SitePolicy.DEFAULT;
+    policy = policyOf(site);
     super.start(site);
+  }
+
+  SitePolicy policyOf(String site) {
+    return site.equals("d") ? policyOfD : SitePolicy.DEFAULT;
   }
 
   @Override
