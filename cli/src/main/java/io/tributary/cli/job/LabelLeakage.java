@@ -23,8 +23,8 @@ final class LabelLeakage {
 
   private final int[] rows;
   private final double[] labels;
-  private final double[]
-      limitedLabels; // one person's extremes would make a correlation by themselves
+  // One person's extremes would make a correlation by themselves.
+  private final double[] limitedLabels;
   private final boolean numeric;
 
   private record Pair(double x, double y) {}
