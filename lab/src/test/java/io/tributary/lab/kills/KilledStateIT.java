@@ -103,6 +103,7 @@ class KilledStateIT {
   }
 
   @Test
+  @Tag("release")
   void aJobWithABaseModelEndsWithTheSameBitsAndAWholeModelAtEverySite() throws Exception {
     TransformerConfig tiny = new TransformerConfig(256, 64, 2, 2, 128, 32);
     String unusedDigest =

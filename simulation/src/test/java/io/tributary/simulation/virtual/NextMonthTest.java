@@ -67,8 +67,14 @@ class NextMonthTest extends Consortium {
 
   /** A quarter of the texts do not show their class. */
   @ParameterizedTest
-  @ValueSource(
-      strings = {"directory", "clone", "older clone", "safetensors", "peft", "other adapters"})
+  @Tag("repeats")
+  @ValueSource(strings = {"older clone", "safetensors", "other adapters"})
+  void classesAreAlsoKeptInTheRarerWaysToContinue(String way) throws IOException {
+    anAbsentClassIsKeptAndANewOneLearnedInAnyOrder(way);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"directory", "clone", "peft"})
   void anAbsentClassIsKeptAndANewOneLearnedInAnyOrder(String way) throws IOException {
     UnequalReviews.writeEncoder(directory, 64);
     firstMonth("");
