@@ -19,7 +19,7 @@ import java.util.Optional;
  */
 final class FileAtSite {
   static final String OPEN_COHORT =
-      "The file leaves the number of sites to the coordinator, and this review assumes the fewest. An approval of its digest, or that digest under policy.jobs, also covers a larger round.cohort and round.quorum.";
+      "The file leaves the number of sites to the coordinator, and this review assumes the fewest. An approval of its digest, or that digest under policy.jobs, also covers a larger round.cohort and round.quorum. Only with shared noise must the quorum stay.";
 
   private final StatedJob stated;
   private final JobSpec job;

@@ -15,7 +15,8 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 record CheckedJob(JobSpec job, Map<String, SiteCheck> answers) {
   private static final Pattern LIMITS =
-      Pattern.compile("policy\\.(jobs|models|max-bytes|max-steps-per-task|statistics)");
+      Pattern.compile(
+          "policy\\.(jobs|models|max-bytes|max-steps-per-task|statistics|analyses does not list)");
 
   static CheckedJob of(Submission submission, AdminClient coordinator, Consumer<String> warn) {
     JobSpec job = submission.job();

@@ -213,11 +213,14 @@ public final class PrivacyCommand extends Noun {
               out -> {
                 out.printf(
                     Locale.ROOT,
-                    "%d canaries, %d steps at rate %.4g with noise %s.%n",
+                    "%d canaries, %d steps at rate %.4g with noise %s%s.%n",
                     EpsilonAudit.CANARIES,
                     found.steps(),
                     found.rate(),
-                    found.noise());
+                    (float) found.noise(),
+                    Exchanges.shareNoiseSafely(stated) && !found.refutes()
+                        ? " from each site that shares it. This audits the epsilon with trust"
+                        : "");
                 out.printf(
                     "Of %d guesses, %d were right.%s%n",
                     EpsilonAudit.GUESSES,
@@ -391,7 +394,7 @@ public final class PrivacyCommand extends Noun {
             if (statement.spentWithoutTrust() != null) {
               out.printf(
                   Locale.ROOT,
-                  "That relies on the noise of trusted sites. Without that trust, epsilon %.2f is spent.%n",
+                  "That relies on the noise of trusted sites. Without that trust, epsilon %.2f is spent, which no budget limits.%n",
                   statement.spentWithoutTrust());
             }
             out.println(

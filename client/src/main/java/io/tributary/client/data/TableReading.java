@@ -399,13 +399,13 @@ public final class TableReading {
         missing.add(name);
       }
       if (found.unreadableCells() > 0) {
-        unknown.put(name, found.unreadableCells());
+        unknown.put(name, found.manyHaveUnknownCells() ? found.unreadableCells() : 0);
       }
       // These refuse nothing, so a few of them need not be told of at all.
-      if (found.unseenCells() >= SiteCheck.LEAST_COUNT) {
+      if (found.unseenCells() >= SiteCheck.LEAST_COUNT && found.manyHaveUnknownCells()) {
         unseen.put(name, found.unseenCells());
       }
-      if (found.filledCells() >= SiteCheck.LEAST_COUNT) {
+      if (found.filledCells() >= SiteCheck.LEAST_COUNT && found.manyHaveGaps()) {
         filled.put(name, found.filledCells());
       }
       if (found.reportsOtherUnit()) {

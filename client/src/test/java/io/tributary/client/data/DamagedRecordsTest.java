@@ -220,7 +220,7 @@ class DamagedRecordsTest {
       assertThatThrownBy(() -> trainer.plan(job(""))).hasMessageContaining("cannot be read now");
       assertThatThrownBy(() -> trainer.check(job(""), plan -> {}))
           .hasMessageContaining("cannot be read now");
-      assertThat(log.lines().toString()).contains("1 blank records", "a.csv line 42");
+      assertThat(log.lines().toString()).contains("1 of the records as blank", "a.csv line 42");
     }
   }
 }

@@ -91,7 +91,10 @@ public final class JobMethod {
               + whyTrained(stated, job)
               + ".");
     }
-    if (!Exchanges.shareNoiseSafely(job)) {
+    if (stated.keys().at("/privacy/shared-noise").asBoolean() && !Exchanges.shareNoise(job)) {
+      lines.add(
+          "privacy.shared-noise has no effect, because of an older release or a site's policy. Each site adds its whole noise, which costs accuracy.");
+    } else if (!Exchanges.shareNoiseSafely(job)) {
       new HeadNoise(job).trust().ifPresent(lines::add);
     }
     TransformerConfig start = stated.start();

@@ -3,6 +3,7 @@ package io.tributary.common.head;
 import io.tributary.common.privacy.SecretStream;
 import java.util.Arrays;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Plays a job's exchanges on vectors of about this length. */
 record NoisyExchanges(
@@ -13,7 +14,10 @@ record NoisyExchanges(
 
   /** The last site answers only so many exchanges. */
   float[] solve(
-      List<List<HeadRecord>> sites, int answersOfLast, SecretStream noise, float[] start) {
+      List<List<HeadRecord>> sites,
+      int answersOfLast,
+      SecretStream noise,
+      float @Nullable [] start) {
     NoisyHeadSolver solver = new NoisyHeadSolver(shape, tags, start != null, 32, version);
 
     double[][] counts = new double[sites.size()][0];

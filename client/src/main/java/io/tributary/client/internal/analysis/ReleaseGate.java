@@ -166,7 +166,7 @@ public final class ReleaseGate {
   private static String reason(ExactRelease release) {
     return "this site's policy.refuse-similar-rows forbids rows or curves that differ by only a few from those of an earlier job: ask the site, whose log names it. "
         + (release.job.analysis() == null
-            ? "Wait until more of its rows have changed, or leave the site out"
+            ? "Wait until more of its rows have changed, train with differential privacy, or leave the site out"
             : "Only jobs that share analysis.complete from the first one on avoid this");
   }
 

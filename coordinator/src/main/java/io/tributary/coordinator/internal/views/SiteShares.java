@@ -114,7 +114,7 @@ public final class SiteShares {
 
   private static Optional<String> whyWithheld(JobSpec job) {
     if (Exchanges.areNoisy(job) && Exchanges.areAllOf(job)) {
-      return Optional.of("each site weighs its own noisy sums");
+      return Optional.of("the job adds up noisy sums over records");
     }
     if (job.analysis() != null || Exchanges.areAllOf(job)) {
       return Optional.of("the job adds up sums over records, and records no site's size");

@@ -74,7 +74,7 @@ public final class DamagedRecords {
   private synchronized void warn(UserErrorException error) {
     LoggerFactory.getLogger(DamagedRecords.class)
         .warn(
-            "the data is damaged, so new jobs without privacy are declined, and the old stays in use for running ones: {}. Private jobs go on, with {} blank records{}",
+            "the data is damaged, so new jobs without privacy are declined, and the old stays in use for running ones: {}. Private jobs go on, and take {} of the records as blank{}",
             error.getMessage(),
             places.size(),
             places.isEmpty() ? "" : ": " + DataProblems.some(places));

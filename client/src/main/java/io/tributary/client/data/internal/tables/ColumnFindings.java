@@ -49,6 +49,8 @@ public final class ColumnFindings {
 
   private final Map<Integer, Integer> unknownCells = new LinkedHashMap<>(); // with their first rows
   private final Map<Integer, Long> unknownCounts = new HashMap<>(); // by cell
+  private final PersonCount withUnknown = new PersonCount(SiteCheck.LEAST_COUNT);
+  private final PersonCount withGap = new PersonCount(SiteCheck.LEAST_COUNT);
   private final boolean[] occurs; // each value of a category
   private @Nullable IntFunction<String> texts;
   private @Nullable Boolean otherCoding;
@@ -114,6 +116,16 @@ public final class ColumnFindings {
    */
   public long filledCells() {
     return feature.knots() != null || feature.unseen() != null ? filled : 0;
+  }
+
+  /** Whether so many persons have unknown cells that a coordinator may hear their number. */
+  public boolean manyHaveUnknownCells() {
+    return withUnknown.isEnough() || isMisread();
+  }
+
+  /** The same for missing values. */
+  public boolean manyHaveGaps() {
+    return withGap.isEnough();
   }
 
   /** Whether the job can read none of its cells. */
@@ -198,6 +210,7 @@ public final class ColumnFindings {
     float value = conversion.listedValue(cells[column]);
     if (value == ColumnConversion.UNKNOWN) {
       unknown++;
+      withUnknown.add(table.person(row));
       if (unknownCells.size() < MAX_COUNTED_VALUES || unknownCells.containsKey(cells[column])) {
         unknownCells.putIfAbsent(cells[column], row);
         unknownCounts.merge(cells[column], 1L, Long::sum);
@@ -206,6 +219,7 @@ public final class ColumnFindings {
     }
     if (Float.isNaN(value)) {
       dropped += Float.isNaN(conversion.gap()) ? 1 : 0;
+      withGap.add(table.person(row));
       filled += Float.isNaN(conversion.gap()) ? 0 : 1;
       return !Float.isNaN(conversion.gap());
     }

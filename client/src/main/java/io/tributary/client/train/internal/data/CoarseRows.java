@@ -1,6 +1,7 @@
 package io.tributary.client.train.internal.data;
 
 import io.tributary.client.data.internal.files.DataErrors;
+import io.tributary.client.data.internal.tables.PersonCount;
 import io.tributary.common.model.TableConfig;
 import io.tributary.training.table.ScaledRows;
 import java.util.BitSet;

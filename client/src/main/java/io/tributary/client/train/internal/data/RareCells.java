@@ -1,5 +1,6 @@
 package io.tributary.client.train.internal.data;
 
+import io.tributary.client.data.internal.tables.PersonCount;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.internal.table.Pieces;
 import java.util.Arrays;

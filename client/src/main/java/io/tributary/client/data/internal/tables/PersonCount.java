@@ -1,4 +1,4 @@
-package io.tributary.client.train.internal.data;
+package io.tributary.client.data.internal.tables;
 
 import io.tributary.common.analysis.Verdict;
 import java.util.HashSet;
@@ -8,16 +8,16 @@ import org.jspecify.annotations.NullMarked;
 
 /** Counts the persons behind some rows, up to the least cell. */
 @NullMarked
-final class PersonCount {
+public final class PersonCount {
   private final int leastCell;
   private final Set<Long> named = new HashSet<>();
   private int rows;
 
-  PersonCount(int leastCell) {
+  public PersonCount(int leastCell) {
     this.leastCell = leastCell;
   }
 
-  static PersonCount[] forCells(int cells, int leastCell) {
+  public static PersonCount[] forCells(int cells, int leastCell) {
     return Stream.generate(() -> new PersonCount(leastCell))
         .limit(cells)
         .toArray(PersonCount[]::new);
@@ -26,35 +26,35 @@ final class PersonCount {
   /**
    * Adds a row. One of person 0 names nobody, and may belong to somebody who is counted already.
    */
-  void add(long person) {
+  public void add(long person) {
     rows++;
     if (person != 0 && named.size() < leastCell) {
       named.add(person);
     }
   }
 
-  void addAll(PersonCount other) {
+  public void addAll(PersonCount other) {
     rows += other.rows;
     named.addAll(other.named);
   }
 
-  boolean isNew(long person) {
+  public boolean isNew(long person) {
     return person != 0 && !named.contains(person);
   }
 
-  int rows() {
+  public int rows() {
     return rows;
   }
 
-  int persons() {
+  public int persons() {
     return rows == 0 ? 0 : Math.max(1, Math.min(leastCell, named.size()));
   }
 
-  boolean isSmall() {
+  public boolean isSmall() {
     return Verdict.isSmall(persons(), leastCell);
   }
 
-  boolean isEnough() {
+  public boolean isEnough() {
     return persons() == leastCell;
   }
 }
