@@ -327,7 +327,7 @@ public final class TestScores {
   public static String thresholdRemark(Optional<Double> fitted) {
     return fitted
         .map(
-            "A label is answered above a probability of %s, which was fitted on the sites' validation data."
+            "A label is answered above a probability of %s, which was fitted on the sites' validation data, or is a private job's default."
                 ::formatted)
         .orElse(
             "A label is answered above a probability of 0.5, which often misses rare ones. This model has no fitted threshold: docs/how-to/text-tasks.md says why.");

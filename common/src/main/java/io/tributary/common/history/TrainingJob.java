@@ -4,7 +4,9 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Objective;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -74,6 +76,12 @@ public record TrainingJob(
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Withdrawal(@Nullable String site, String date) {}
 
+  /**
+   * A new noisy head gets no counts to fit one. On cached vectors, this suited rare and common
+   * labels.
+   */
+  private static final double PRIVATE_THRESHOLD = 0.3;
+
   public TrainingJob {
     withdrawals = withdrawals == null || withdrawals.isEmpty() ? null : List.copyOf(withdrawals);
     Checks.required("name", name);
@@ -102,7 +110,9 @@ public record TrainingJob(
         null,
         null,
         null,
-        null);
+        job.objective() == Objective.MULTI_LABEL && Exchanges.beginWithAGuess(job)
+            ? PRIVATE_THRESHOLD
+            : null);
   }
 
   /** Returns the job at one of its checkpoints. */

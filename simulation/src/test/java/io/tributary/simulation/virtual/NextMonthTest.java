@@ -22,6 +22,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.Json;
+import io.tributary.coordinator.internal.views.JobHistories;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.ModelRow;
@@ -281,5 +282,13 @@ class NextMonthTest extends Consortium {
     }
     assertThat(both.get(1)).isNotEqualTo(both.get(0));
     assertThat(layer.read(both.get(1))).isEqualTo(layer.read(both.get(0)));
+  }
+
+  @Test
+  void aPrivateHeadForLabelsAnswersBelowOneHalf() throws IOException {
+    firstMonth("objective: multi-label, privacy: {protect: record, epsilon: 8, delta: 0.00001}");
+    assertThat(
+            new JobHistories(ledger, directory).current(row()).orElseThrow().history().threshold())
+        .hasValue(0.3);
   }
 }

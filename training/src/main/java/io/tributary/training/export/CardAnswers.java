@@ -36,7 +36,9 @@ final class CardAnswers {
         """
         .formatted(
             threshold.orElse(ThresholdCounts.UNFITTED),
-            threshold.isPresent() ? "fitted on the sites' validation data" : "not fitted");
+            threshold.isPresent()
+                ? "fitted on the sites' validation data, or a private job's default"
+                : "not fitted");
   }
 
   private static String tagger(int window) {

@@ -91,7 +91,7 @@ public enum PrivateScore {
           job.objective() == Objective.TOKEN_CLASSIFICATION
               ? "accuracy on a text's words"
               : job.objective() == Objective.MULTI_LABEL
-                  ? "share with all labels right"
+                  ? "share with all labels right at a threshold of 0.5"
                   : "accuracy";
       case CAPPED_RMSE ->
           String.format(Locale.ROOT, "RMSE with errors capped at %.3f", value(job, 1));

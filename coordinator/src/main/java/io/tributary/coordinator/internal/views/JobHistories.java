@@ -192,7 +192,7 @@ public final class JobHistories {
             own.map(RoundRecord::heldOut)
                 .map(RoundRecord.HeldOut::scores)
                 .map(Scores::threshold)
-                .orElse(null))
+                .orElse(settings(job).threshold()))
         .at(
             rounds,
             new TrainingJob.Sites(
