@@ -287,8 +287,9 @@ public final class AdminClient implements JobReader {
   private static void warnOfEarlierDefaults(Submission submission, JobSpec sent) {
     LoggerFactory.getLogger(AdminClient.class)
         .warn(
-            "The job takes earlier defaults for {}, because the coordinator is of an older release.",
-            String.join(", ", submission.changedKeys(sent)));
+            "The job takes earlier defaults for {}, because the coordinator is of an older release.{}",
+            String.join(", ", submission.changedKeys(sent)),
+            Exchanges.shareNoise(submission.job()) ? " Each site adds its whole noise." : "");
   }
 
   /** The fallbacks of a job that are older than what it runs with. */

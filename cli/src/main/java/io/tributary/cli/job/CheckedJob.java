@@ -31,7 +31,7 @@ record CheckedJob(JobSpec job, Map<String, SiteCheck> answers) {
             if (!fallbacks.isEmpty() && LIMITS.matcher(String.valueOf(answer.refusal())).find()) {
               warn.accept(
                   site
-                      + " may still take part: when the job starts, it takes an earlier release's defaults if the site's policy allows those.");
+                      + " may still take part: when the job starts, it takes an earlier release's defaults if the site's policy allows those. All sites then get that method, which may be weaker.");
             }
           });
       return first;

@@ -84,7 +84,7 @@ public record HeadNoise(JobSpec job) {
   public Optional<String> trust() {
     if (Exchanges.shareNoise(job) && !Exchanges.shareNoiseSafely(job)) {
       return Optional.of(
-          "The job asks for shared noise without local.head-version: 2, which is not safe. So an upgraded site adds all its noise itself, and the model states epsilon %s."
+          "Only epsilon %s is promised, because shared noise is not safe without local.head-version: 2. Sites of 0.3.0 shared it all the same, and later ones add their whole noise: see docs/how-to/upgrading.md."
               .formatted(epsilonWithoutTrust()));
     }
     return sharers() == 1

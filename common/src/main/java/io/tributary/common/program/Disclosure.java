@@ -38,6 +38,8 @@ public enum Disclosure {
   LABELS(
       "The names of a site's labels that a job lacks leave if its steward sends them. With policy.send-labels, those of enough records leave by themselves, but never for a private job or under a privacy budget."),
   NAMES("With policy.list-names, a site lists the names of its data sets and columns."),
+  PROGRESS(
+      "While it works, a site reports its progress in records or steps. It also sends its release, its home's random id, and under secure aggregation its public key and its part in opening each sum."),
   REMARKS("A site reports its steward's decisions with their reasons."),
   SEED("A site reports whether it has overridden the seed of its own trainer.");
 
@@ -70,8 +72,8 @@ public enum Disclosure {
   /** Returns what may leave outside of a job's rounds. */
   public static List<Disclosure> outsideRounds(boolean noisy) {
     return noisy
-        ? List.of(CHECK, RECORD_COUNT, LABELS, NAMES, REMARKS, SEED)
-        : List.of(CHECK, CHECK_COUNTS, ROUGH_SIZE, PROSE, LABELS, NAMES, REMARKS, SEED);
+        ? List.of(CHECK, RECORD_COUNT, LABELS, NAMES, PROGRESS, REMARKS, SEED)
+        : List.of(CHECK, CHECK_COUNTS, ROUGH_SIZE, PROSE, LABELS, NAMES, PROGRESS, REMARKS, SEED);
   }
 
   /** Returns all that a job which trains a model may send, whatever its method. */

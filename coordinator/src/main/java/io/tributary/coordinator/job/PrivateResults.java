@@ -134,7 +134,7 @@ public final class PrivateResults {
     double sites = (double) scored.sites().stream().filter(site -> site.loss() != null).count();
     return String.format(
         Locale.ROOT,
-        "Noise gives each loss a 95%% margin of about %.3f.",
+        "Noise gives each loss a 95%% margin of about %.3f. A higher data.held-out-share narrows it.",
         Z * sigma * PrivateScore.maxLoss(job) * Math.sqrt(sites) / scored.exampleCount());
   }
 }
