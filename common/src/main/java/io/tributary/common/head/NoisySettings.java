@@ -53,11 +53,13 @@ final class NoisySettings {
   /** Clipping trades noise for bias, so it loosens as the records outweigh the noise. */
   void fitToCensus(NoisyHeadSums census, int exchanges, double largestShare) {
     boolean softmax = shape.loss() == HeadShape.Loss.SOFTMAX;
-    boolean oneClass = softmax && !tags;
+
     double weights = (double) shape.width() * Math.max(1, shape.outputs() - (softmax ? 1 : 0));
     signal = census.records() / Math.sqrt(NoisyHeadSolver.CENSUS_UNITS * census.variance());
     double overNoise = signal * Math.sqrt((exchanges - 1 + NoisyHeadSolver.CENSUS_UNITS) / weights);
-    double informative = census.records() * (oneClass ? Math.min(1, 2 * (1 - largestShare)) : 1);
+    // Only the records with the rarer answer tell much.
+    double rarer = softmax ? 1 - largestShare : Math.min(largestShare, 1 - largestShare);
+    double informative = census.records() * (number || tags ? 1 : Math.min(1, 2 * rarer));
     double ample =
         Math.max(1, Math.min(MAX_AMPLENESS, Math.sqrt(informative / weights / AMPLE_RECORDS)));
     double longestGradient = number || tags ? 20 : 2;
@@ -65,11 +67,9 @@ final class NoisySettings {
         Math.max(norm, Math.min(longestGradient, ample * Math.sqrt(overNoise) / (tags ? 10 : 20)));
     // Where the noise is slight, the head would go on to fit the chance in the records themselves.
     double chance = 1 + overNoise * overNoise / census.records();
-    reach =
-        ample
-            * (oneClass && largestShare > DOMINANT
-                ? Math.min(0.45, StrictMath.pow(chance, -0.3))
-                : StrictMath.pow(chance, (number ? -0.12 : -0.3) / ample));
+    boolean lopsided = !number && !tags && rarer < 1 - DOMINANT;
+    double caution = StrictMath.pow(chance, (number ? -0.12 : -0.3) / (lopsided ? 1 : ample));
+    reach = ample * (lopsided && softmax ? Math.min(0.45, caution) : caution);
   }
 
   /** Stretches the inputs that vary little, whose weights would otherwise need many more steps. */
