@@ -22,7 +22,7 @@ public enum Disclosure {
       "A statistics job sends each column's exact counts, histogram and sums, without noise or secure aggregation."),
   LOSS("Each evaluation sends the size of the validation set, and the loss on it."),
   SCORES(
-      "Where a model has scores, an evaluation also sends exact counts or sums of labels, predictions and right answers, even small counts. A classifier that trains without secure aggregation also sends which classes the site has."),
+      "Where a model has scores, an evaluation also sends exact counts or sums of labels and predictions, and how many answers the model gets right, even small counts. A classifier that trains without secure aggregation also sends which classes the site has."),
   NOISY_LOSS(
       "Each private evaluation sends the size of the validation set, the loss with noise, and whether a record is a person. The last one also sends the job's privacy cost at the site."),
   NOISY_SCORE("The last private evaluation sends one score with noise."),
