@@ -87,6 +87,7 @@ public final class Histories {
                 null,
                 null,
                 null,
+                null,
                 null));
   }
 

@@ -7,6 +7,8 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
+import io.tributary.common.model.KebabCase;
+import io.tributary.common.program.Disclosure;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * @param rounds that are in the model
  * @param withdrawals of sites whose data is in the model
  * @param threshold the probability above which a model of several labels answers one, as fitted on
- *     validation data
+ *     validation data, or a private job's default
+ * @param disclosures the names of the {@link Disclosure}s of its method at real sites
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record TrainingJob(
@@ -36,7 +39,8 @@ public record TrainingJob(
     @Nullable Evaluation evaluation,
     @Nullable ClassCoverage classes,
     @Nullable List<Withdrawal> withdrawals,
-    @Nullable Double threshold) {
+    @Nullable Double threshold,
+    @Nullable List<String> disclosures) {
 
   /** The noise that Tributary added. It cannot check what a user's own trainer adds. */
   public enum Noise {
@@ -112,7 +116,8 @@ public record TrainingJob(
         null,
         job.objective() == Objective.MULTI_LABEL && Exchanges.beginWithAGuess(job)
             ? PRIVATE_THRESHOLD
-            : null);
+            : null,
+        simulated ? null : Disclosure.ofTraining(job).stream().map(KebabCase::of).toList());
   }
 
   /** Returns the job at one of its checkpoints. */
@@ -129,7 +134,8 @@ public record TrainingJob(
         scored,
         classes,
         withdrawals,
-        threshold);
+        threshold,
+        disclosures);
   }
 
   /** Notes a restore, which matters only to a private job. */

@@ -1,5 +1,6 @@
 package io.tributary.common.program;
 
+import io.tributary.common.job.JobSpec;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -76,14 +77,15 @@ public enum Disclosure {
         : List.of(CHECK, CHECK_COUNTS, ROUGH_SIZE, PROSE, LABELS, NAMES, PROGRESS, REMARKS, SEED);
   }
 
-  /** Returns all that a job which trains a model may send, whatever its method. */
-  public static List<Disclosure> ofTraining(boolean noisy) {
+  /** Returns all that a job which trains a model may send, whatever the sites' policies. */
+  public static List<Disclosure> ofTraining(JobSpec job) {
+    boolean noisy = job.protectsRecords();
     List<Disclosure> uploads =
-        Stream.of(Payload.values())
-            .filter(each -> (each.isUpdate() || each.isExchange()) && each.hasNoise() == noisy)
-            .map(Disclosure::of)
-            .toList();
-    return Stream.of(uploads, ofValidation(noisy, true), outsideRounds(noisy))
+        RoundProgram.of(job).releases().stream().map(release -> of(release.payload())).toList();
+    return Stream.of(
+            uploads,
+            job.analysis() == null ? ofValidation(noisy, true) : List.<Disclosure>of(),
+            outsideRounds(noisy))
         .flatMap(List::stream)
         .toList();
   }

@@ -10,6 +10,7 @@ import io.tributary.common.history.Origin;
 import io.tributary.common.history.TrainingJob;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.BaseModel;
+import io.tributary.common.model.KebabCase;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
@@ -25,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -95,19 +97,21 @@ record ModelCard(
                     .orElse("No scores were recorded with this copy of the model."));
   }
 
-  /** A history records whether a job had noise, but neither its method nor the sites' policies. */
+  /** The history of an earlier release records none, and today's list would not be true of it. */
   private String disclosures() {
-    String items =
+    List<String> recorded =
         history.jobs().stream()
-            .filter(job -> !job.simulated())
-            .flatMap(job -> Disclosure.ofTraining(job.dpSgd() != null).stream())
-            .distinct()
-            .sorted()
+            .flatMap(job -> Stream.ofNullable(job.disclosures()))
+            .flatMap(List::stream)
+            .toList();
+    String items =
+        Stream.of(Disclosure.values())
+            .filter(each -> recorded.contains(KebabCase.of(each)))
             .map(each -> "- " + each.text() + "\n")
             .collect(Collectors.joining());
     return items.isEmpty()
         ? ""
-        : "\n## What left the sites\n\nEach job's method and each site's policy decided which of these left.\n\n"
+        : "\n## What left the sites\n\nEach site's policy decided which of these left. The list does not cover jobs or sites of releases before 0.4.0.\n\n"
             + items;
   }
 

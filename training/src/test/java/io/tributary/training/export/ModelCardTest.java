@@ -30,7 +30,7 @@ class ModelCardTest {
   void itSaysWhatLeftRealSites() {
     assertThat(card("", false))
         .contains("\n\n## What left the sites\n", Disclosure.UPDATE.text(), ".\n\n## Scores\n")
-        .doesNotContain(Disclosure.NOISY_UPDATE.text());
+        .doesNotContain(Disclosure.NOISY_UPDATE.text(), Disclosure.HEAD_SUMS.text());
     assertThat(card("privacy: {protect: record, epsilon: 3, delta: 1.0e-5}", false))
         .contains(Disclosure.NOISY_UPDATE.text(), Disclosure.RECORD_COUNT.text())
         .doesNotContain(Disclosure.SCORES.text());
