@@ -7,7 +7,8 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Everything that can leave a site about its data. The steward's review and the model card print
- * these sentences, and {@code DisclosureTest} holds the manual to them.
+ * these sentences, and {@code DisclosureTest} holds the manual to them. A model's history stores
+ * the names.
  */
 @NullMarked
 public enum Disclosure {
@@ -21,10 +22,10 @@ public enum Disclosure {
   ANALYSIS_SUMS("An analysis sends exact counts and sums, and boosted trees send histograms."),
   STATISTICS(
       "A statistics job sends each column's exact counts, histogram and sums, without noise or secure aggregation."),
-  LOSS("Each evaluation sends the size of the validation set, and the loss on it."),
+  VALIDATION("Each evaluation sends the size of the validation set, and the loss on it."),
   SCORES(
       "Where a model has scores, an evaluation also sends exact counts or sums of labels and predictions, and how many answers the model gets right, even small counts. A classifier that trains without secure aggregation also sends which classes the site has."),
-  NOISY_LOSS(
+  NOISY_VALIDATION(
       "Each private evaluation sends the size of the validation set, the loss with noise, and whether a record is a person. The last one also sends the job's privacy cost at the site."),
   NOISY_SCORE("The last private evaluation sends one score with noise."),
   CHECK(
@@ -66,7 +67,7 @@ public enum Disclosure {
 
   /** Returns what a validation sends, under a policy that withholds the scores or not. */
   public static List<Disclosure> ofValidation(boolean noisy, boolean withScores) {
-    Disclosure loss = noisy ? NOISY_LOSS : LOSS;
+    Disclosure loss = noisy ? NOISY_VALIDATION : VALIDATION;
     return withScores ? List.of(loss, noisy ? NOISY_SCORE : SCORES) : List.of(loss);
   }
 
