@@ -20,7 +20,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** Whose each row of a table is, so that a draft says nothing that only a few persons have. */
+/** Maps rows to persons, so that a draft can leave out what only a few persons have. */
 @NullMarked
 final class Persons {
   /** So many persons must share what a draft says. */

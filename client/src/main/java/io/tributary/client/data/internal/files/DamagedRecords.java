@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 public final class DamagedRecords {
-  /** Of a reading for which any damage is an error. */
+  /** Makes a reader report each damaged record as an error. */
   public static final DamagedRecords REFUSED = new DamagedRecords();
 
   /** Bounds the memory of the notes. */
