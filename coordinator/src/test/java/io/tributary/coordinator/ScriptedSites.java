@@ -1,0 +1,229 @@
+package io.tributary.coordinator;
+
+import com.google.protobuf.ByteString;
+import io.tributary.common.base.BalancedRounds;
+import io.tributary.common.base.Pretrained;
+import io.tributary.common.base.StatedJob;
+import io.tributary.common.base.Submission;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.BaseModel;
+import io.tributary.common.model.HeadRules;
+import io.tributary.common.model.Stack;
+import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.older.EarlierDefaults;
+import io.tributary.common.receipts.ReceiptSigner;
+import io.tributary.common.store.Sha256;
+import io.tributary.common.tls.SiteName;
+import io.tributary.common.wire.Caller;
+import io.tributary.common.wire.WireConnection;
+import io.tributary.common.wire.WireLimits;
+import io.tributary.common.wire.v1.CheckAnswer;
+import io.tributary.common.wire.v1.CheckRequest;
+import io.tributary.common.wire.v1.Envelope;
+import io.tributary.common.wire.v1.Obstacle;
+import io.tributary.coordinator.internal.scheduling.Membership;
+import io.tributary.coordinator.job.Pace;
+import io.tributary.coordinator.ledger.JobRow;
+import io.tributary.coordinator.ledger.MemoryLedger;
+import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.stream.IntStream;
+
+/** A deployed coordinator in virtual time, whose sites only answer checks. */
+final class ScriptedSites {
+  static final String TABLE =
+      "model: {preset: logistic-regression}, data: {features: [{name: x, knots: [0, 1, 2]}], label: {name: y, classes: [n, y]}}";
+  static final String PRIVATE = ", privacy: {protect: record, epsilon: 3, delta: 1.0e-5}";
+
+  /** How a site behaves. It answers as the released sites do. */
+  enum Manner {
+    WILLING,
+    ABSENT,
+    LEFT,
+    LATE,
+    SILENT,
+    OLDER,
+    OLDEST,
+    SMALL,
+    UNFIT,
+    LIMITED,
+    STEWARD,
+    APPROVED_OLDEST,
+    PINS_SUBMITTED,
+    LISTS_MODELS,
+    WANTS_THREE,
+    LARGE,
+    NOT_PROSE
+  }
+
+  final FakeTimer timer = new FakeTimer();
+  final MemoryLedger ledger = new MemoryLedger();
+  final List<CheckRequest> requests = new ArrayList<>();
+  final CoordinatorCore core;
+  final Submission job;
+
+  /** The sites are called a, b, c and so on. */
+  ScriptedSites(
+      Path home, ReceiptSigner signer, Membership.Mode mode, String keys, List<Manner> sites)
+      throws IOException {
+    job = submission(home, keys, sites.size());
+    Executor thread = task -> timer.after(0, task);
+    core =
+        new CoordinatorCore(
+            home,
+            ledger,
+            WireLimits.DEFAULT,
+            Pace.DEFAULT,
+            CoordinatorCore.Options.DEFAULT,
+            new CoordinatorCore.Ports(
+                thread,
+                timer,
+                neverDone -> {},
+                Clock.systemUTC(),
+                signer,
+                moment -> {},
+                new Random(7),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty()));
+    List<SiteName> names =
+        IntStream.range(0, sites.size())
+            .mapToObj(i -> new SiteName(Character.toString('a' + i)))
+            .toList();
+    core.start(mode, () -> Set.copyOf(names));
+    for (SiteName name : names) {
+      Manner manner = sites.get(names.indexOf(name));
+      if (manner != Manner.ABSENT) {
+        timer.after(manner == Manner.LATE ? 20_000 : 0, () -> connect(name, manner));
+      }
+    }
+    timer.advance(1_000);
+  }
+
+  private static Submission submission(Path home, String keys, int sites) throws IOException {
+    BaseModel base = new BaseModel("a", null, Sha256.hex(new byte[1]), 1, false, false);
+    Files.write(base.in(Files.createDirectories(home.resolve("bases"))), new byte[1]);
+    StatedJob stated =
+        StatedJob.parse(("{name: job, " + keys + "}").getBytes(StandardCharsets.UTF_8), "job");
+    if (stated.states("model.from")) {
+      var model = new TransformerConfig(256, 16, 1, 2, 24, 16).edit().base(base);
+      boolean classifies = stated.states("data.classes");
+      if (classifies) {
+        model =
+            model.stack(Stack.ENCODER).head(HeadRules.ofFamily(HeadRules.Kind.CLASSIFICATION, 2));
+      }
+      stated =
+          stated.on(
+              new Pretrained(
+                  model.build(),
+                  classifies ? List.of("x", "y") : null,
+                  null,
+                  false,
+                  Pretrained.Tokens.NONE));
+    }
+    return EarlierDefaults.withFallbacks(stated, stated.resolve(() -> sites).job());
+  }
+
+  private void connect(SiteName name, Manner manner) {
+    List<String> capabilities = new ArrayList<>(Caller.KNOWN);
+    if (manner == Manner.OLDER || manner == Manner.OLDEST) {
+      capabilities.remove(Caller.NOISY_HEADS_2);
+    }
+    if (manner == Manner.OLDEST) {
+      capabilities.removeAll(
+          List.of(
+              Caller.NOISY_HEADS,
+              Caller.TABLES_2,
+              Caller.WINDOWS,
+              Caller.SOLVED_HEADS,
+              Caller.SOLVED_HEADS_2,
+              Caller.MIN_PASSES));
+    }
+    var unused =
+        core.admit(new Caller(name, ByteString.EMPTY, "here", capabilities))
+            .thenAccept(
+                listener -> {
+                  WireConnection connection =
+                      (WireConnection)
+                          Proxy.newProxyInstance(
+                              getClass().getClassLoader(),
+                              new Class<?>[] {WireConnection.class},
+                              (proxy, method, arguments) ->
+                                  switch (method.getName()) {
+                                    case "send" -> {
+                                      Envelope message = (Envelope) arguments[0];
+                                      if (message.hasCheckRequest() && manner != Manner.SILENT) {
+                                        listener.control(
+                                            (WireConnection) proxy,
+                                            answer(manner, message.getCheckRequest()));
+                                      }
+                                      yield null;
+                                    }
+                                    case "isOpen" -> true;
+                                    case "hashCode" -> System.identityHashCode(proxy);
+                                    case "bytesReceived", "bytesSent" -> 0L;
+                                    case "remoteAddress" ->
+                                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
+                                    default ->
+                                        method.isDefault()
+                                            ? InvocationHandler.invokeDefault(
+                                                proxy, method, arguments)
+                                            : null;
+                                  });
+                  listener.opened(connection);
+                  if (manner == Manner.LEFT) {
+                    listener.closed(connection, "gone");
+                  }
+                });
+  }
+
+  private Envelope answer(Manner manner, CheckRequest request) {
+    requests.add(request);
+    JobSpec asked = JobSpec.fromJson(request.getJobJson().toByteArray());
+    boolean oldest = asked.local().equals(job.choices().get(job.fallbacks().size()).local());
+    CheckAnswer.Builder answer = CheckAnswer.newBuilder().setId(request.getId());
+    if (manner == Manner.SMALL
+        && asked.local().head() != null
+        && asked.data().features() != null
+        && !asked.protectsRecords()) {
+      answer.setReason("too few rows").setObstacle(Obstacle.OBSTACLE_FEW_ROWS);
+    } else if (manner == Manner.UNFIT
+        || (manner == Manner.WANTS_THREE && asked.round().quorum() < 3)) {
+      answer.setReason("it does not suit").setObstacle(Obstacle.OBSTACLE_OTHER);
+    } else if (manner == Manner.LIMITED
+        && (asked.local().head() != null || (asked.model().base() != null && asked.rounds() > 8))) {
+      answer.setReason("over policy.max-bytes");
+    } else if (manner == Manner.STEWARD || (manner == Manner.APPROVED_OLDEST && !oldest)) {
+      answer.setReason("its steward has not decided yet").setObstacle(Obstacle.OBSTACLE_PASSING);
+    } else if (manner == Manner.PINS_SUBMITTED && !asked.equals(job.job())) {
+      answer.setReason("not in policy.jobs").setObstacle(Obstacle.OBSTACLE_LIMIT);
+    } else if (manner == Manner.LISTS_MODELS && !oldest) {
+      answer.setReason("this site's policy.models lacks it").setObstacle(Obstacle.OBSTACLE_OTHER);
+    } else if (asked.model().base() != null && !asked.protectsRecords()) {
+      answer.setRoughExamples(manner == Manner.LARGE ? 1 << 20 : 0);
+      if (BalancedRounds.areIn(asked)) {
+        answer.setProse(manner != Manner.NOT_PROSE);
+      }
+    }
+    return Envelope.newBuilder().setCheckAnswer(answer).build();
+  }
+
+  JobRow submit() {
+    var submitted = core.servedJobs().submit(job, "lead");
+    timer.advance(1);
+    return ledger.job(submitted.join().runId()).orElseThrow();
+  }
+}
