@@ -18,8 +18,8 @@ import io.tributary.client.data.internal.files.DataProblems;
 import io.tributary.client.data.internal.texts.StoredTexts;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.privacy.Budgets;
+import io.tributary.client.internal.task.DataChecks;
 import io.tributary.client.internal.task.DataFindings;
-import io.tributary.client.internal.task.TaskAdmission;
 import io.tributary.client.internal.terms.TrainingChoices;
 import io.tributary.client.train.DataForJob;
 import io.tributary.client.train.TaskRefusedException;
@@ -163,7 +163,7 @@ public record DataReport(
     boolean governed =
         job != null && (job.protectsRecords() || Budgets.of(site).covering(job) != null);
     if (governed) {
-      problems.addAll(TaskAdmission.privateFindings(site, job, data));
+      problems.addAll(DataChecks.privateFindings(site, job, data));
       problems.addAll(DataFindings.ofOtherBudgets(config, job));
     }
     DataForJob forJob = job == null || governed ? null : forJob(site, job, data);

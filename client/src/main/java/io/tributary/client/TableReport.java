@@ -10,8 +10,8 @@ import io.tributary.client.data.TableColumns;
 import io.tributary.client.data.internal.images.ImageColumns;
 import io.tributary.client.internal.analysis.ReleaseGate;
 import io.tributary.client.internal.privacy.Budgets;
+import io.tributary.client.internal.task.DataChecks;
 import io.tributary.client.internal.task.DataFindings;
-import io.tributary.client.internal.task.TaskAdmission;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.internal.data.CoarseRows;
 import io.tributary.client.train.internal.data.Dataset;
@@ -153,7 +153,7 @@ public record TableReport(
       problems.addAll(AnalysisExplanation.problems(site, job, read));
       review = new Review(List.of(), read.proposals(), null, null);
     } else if (job != null && (job.protectsRecords() || Budgets.of(site).covering(job) != null)) {
-      problems.addAll(TaskAdmission.privateFindings(site, job, data));
+      problems.addAll(DataChecks.privateFindings(site, job, data));
       problems.addAll(DataFindings.ofOtherBudgets(config, job));
       review = Datasets.toReview(job, data, oneClass).map(Dataset::privateReview).orElse(review);
       problems.addAll(review.problems());
@@ -161,7 +161,7 @@ public record TableReport(
       review = Datasets.toReview(job, data, oneClass).map(Dataset::review).orElse(review);
       problems.addAll(review.problems());
       String refusal =
-          TaskAdmission.check(
+          DataChecks.check(
                   job,
                   site.policy(),
                   site.training(),

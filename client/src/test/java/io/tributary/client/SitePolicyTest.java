@@ -10,7 +10,7 @@ import io.tributary.client.internal.analysis.ReleasePolicy;
 import io.tributary.client.internal.consent.JobMeter;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.consent.QuietHours;
-import io.tributary.client.internal.task.TaskAdmission;
+import io.tributary.client.internal.task.DataChecks;
 import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.internal.terms.UpdateTerms;
@@ -221,7 +221,7 @@ class SitePolicyTest {
         };
     Function<String, SiteCheck> answer =
         yaml ->
-            TaskAdmission.check(
+            DataChecks.check(
                 job, policy(yaml), SiteTraining.AS_THE_JOB_SAYS, counting, ReleaseGate.NONE);
 
     assertThat(answer.apply("least-cell: 10")).isEqualTo(counting.check(job, any -> {}));

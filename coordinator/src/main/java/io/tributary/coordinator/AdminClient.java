@@ -75,6 +75,7 @@ import org.slf4j.LoggerFactory;
 public final class AdminClient implements JobReader {
   private static final int TIMEOUT_MILLIS = 10_000;
   private static final String CHECK = "/v1/check";
+  private static final String PLAN = "/v1/plan";
 
   /** A check may ask the sites several times, and waits for the slowest each time. */
   private static final int CHECK_TIMEOUT_MILLIS = 60_000;
@@ -89,7 +90,7 @@ public final class AdminClient implements JobReader {
   /** Posting these twice does no harm. A piece of an upload names its place. */
   private static final Pattern REPEATABLE =
       Pattern.compile(
-          "/v1/(check|choice|histories|links|models|(bases|weights)(/.*)?|jobs/[^/]+/(fetch|files/.*))");
+          "/v1/(check|plan|choice|histories|links|models|(bases|weights)(/.*)?|jobs/[^/]+/(fetch|files/.*))");
 
   private final Path home; // on another machine: the person's directory
   private final RemoteAdmin remote; // null on this machine
@@ -412,6 +413,14 @@ public final class AdminClient implements JobReader {
     return answers;
   }
 
+  /**
+   * Returns {@code POST /v1/plan} for a body of {@link #submitBody}; empty from an older
+   * coordinator.
+   */
+  public Map<String, Object> plan(byte[] body) {
+    return unlessOlder(() -> post(PLAN, body)).map(Json::fields).orElse(Map.of());
+  }
+
   /** Holds a job back. */
   public JobView pause(String name) {
     return change(name, "pause");
@@ -534,7 +543,8 @@ public final class AdminClient implements JobReader {
       URL url = new URL("http", host, endpoint.path("adminPort").asInt(), path);
       HttpURLConnection http = (HttpURLConnection) url.openConnection(Proxy.NO_PROXY);
       http.setConnectTimeout(TIMEOUT_MILLIS);
-      http.setReadTimeout(path.startsWith(CHECK) ? CHECK_TIMEOUT_MILLIS : TIMEOUT_MILLIS);
+      http.setReadTimeout(
+          path.equals(CHECK) || path.equals(PLAN) ? CHECK_TIMEOUT_MILLIS : TIMEOUT_MILLIS);
       http.setRequestMethod(method);
       http.setRequestProperty("Authorization", "Bearer " + token);
       if (method.equals("POST")) {
@@ -581,7 +591,8 @@ public final class AdminClient implements JobReader {
     } else if (code == 404 && path.matches("/v1/jobs/[^/]+/(fetch|delete)")) {
       return failed(
           "the coordinator must upgrade Tributary: it can neither send nor delete a job's files");
-    } else if (code == 404 && path.matches("/v1/(choice|jobs/[^/]+/(fallbacks|stated|drafts))")) {
+    } else if (code == 404
+        && path.matches("/v1/(choice|plan|jobs/[^/]+/(fallbacks|stated|drafts))")) {
       return failed(NO_FALLBACKS);
     } else if (code == 404 && path.matches("/v1/(histories|jobs/[^/]+/history)")) {
       return failed(NO_HISTORIES);

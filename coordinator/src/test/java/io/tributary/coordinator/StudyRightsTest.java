@@ -379,7 +379,7 @@ class StudyRightsTest {
   void aLimitedPersonReachesNoOtherStudyThroughWhatTheySend() throws Exception {
     Person ada = new Person("operator", "ada", HEART);
     String theirs = view("lung-done").modelDigest();
-    for (String path : List.of("/v1/jobs", "/v1/check", "/v1/weights")) {
+    for (String path : List.of("/v1/jobs", "/v1/check", "/v1/plan", "/v1/weights")) {
       assertThat(ada.remote("POST", path, text(job("new", null, 1))).body())
           .contains("study is missing", "limited to the studies [heart]");
       assertThat(ada.page("POST", path, text(job("new", "lung", 1))).body())

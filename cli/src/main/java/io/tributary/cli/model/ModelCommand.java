@@ -6,6 +6,7 @@ import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.cli.options.NewOutput;
 import io.tributary.common.analysis.methods.AnalysisState;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.history.Histories;
 import io.tributary.common.history.ModelHistory;
@@ -94,6 +95,15 @@ final class ModelCommand extends Noun {
                   out.println();
                 });
             history.lines().forEach(out::println);
+            history
+                .jobs()
+                .forEach(
+                    job ->
+                        job.notes()
+                            .forEach(
+                                note ->
+                                    out.println(
+                                        "plan of " + OneLine.of(job.name()) + ": " + note.text())));
             history.warnings().forEach(warning -> out.println("warning: " + warning));
           });
     }

@@ -194,6 +194,7 @@ final class PredictCommand extends Verb {
               "warning: job %s has model.personal, and the coordinator's model has these tensors untrained: take the model under finished/ in a site's home%n",
               OneLine.of(description.run()));
     }
+    tellCaveats(asked);
     useAllCores(description.config());
     if (tags) {
       answerEntities(asked);
@@ -464,6 +465,16 @@ final class PredictCommand extends Verb {
       LiveLine.finish();
       (out == null ? err() : out()).println(OneLine.of(answers.summary(), Integer.MAX_VALUE));
       warnOf(vocabulary);
+    }
+  }
+
+  private void tellCaveats(AskedModel asked) {
+    try {
+      asked
+          .history()
+          .ifPresent(history -> history.caveats().forEach(text -> err().println("note: " + text)));
+    } catch (UserErrorException e) { // the answers do not rest on the history
+      err().println("warning: " + e.getMessage());
     }
   }
 

@@ -74,7 +74,7 @@ public final class SimulateCommand extends Verb {
       List.of(
           ("--data --test --config --sites --site-column --partition --dropout --masks --compare --seed --rounds"
                   + " --cohort --quorum --threads --precision --workers --decimal-comma --encoding --resize"
-                  + " --initial-weights --kind --output --text --label"
+                  + " --initial-weights --kind --output --text --label --policy"
                   + " --decimal-point --delimiter --sheet --header-line --footer-rows --quotes --missing-values")
               .split(" ", -1));
 
@@ -202,6 +202,13 @@ public final class SimulateCommand extends Verb {
               + ". See docs/reference/simulation.md."
               + " Default: iid, or by-file for a directory without --sites.")
   private String partition;
+
+  @Option(
+      names = "--policy",
+      paramLabel = "POLICY",
+      description =
+          "The sites' policy: default, none, or a YAML file with the key policy, such as a site's file. Default: none with --sites, and otherwise that of a real site.")
+  private String policy;
 
   @Option(
       names = "--dropout",
@@ -434,6 +441,7 @@ public final class SimulateCommand extends Verb {
   public Scenario scenario() {
     return dealing()
         .test(test)
+        .policy(policy)
         .dropout(dropout)
         .masks(masks)
         .compare(compare)

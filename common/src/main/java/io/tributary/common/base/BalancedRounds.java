@@ -16,8 +16,6 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class BalancedRounds {
-  public static final String PROSE_NOTE =
-      "The job makes a few long rounds in place of balanced ones, because the texts are prose at every site that tells. If answers must be exact, state rounds: 20.";
 
   static final int ROUNDS = 20;
 

@@ -319,7 +319,7 @@ public final class FineTuningDefaults {
       fill("round.cohort", cohort, "default: all sites");
       fill(
           "round.quorum",
-          Math.min(cohort, Math.max(min, cohort / 2 + 1)),
+          Math.min(cohort, JobKeys.majority(cohort, min)),
           min > 1
               ? "default: a majority, and enough for secure aggregation"
               : "default: a majority of the sites");

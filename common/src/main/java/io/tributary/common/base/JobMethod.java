@@ -8,7 +8,9 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.HeadNoise;
 import io.tributary.common.head.LastLayer;
+import io.tributary.common.history.PlanNote;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.JobClasses;
 import io.tributary.common.job.internal.keys.HeadObstacles;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.job.internal.keys.TableDefaults;
@@ -17,12 +19,50 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /** Tells a user which method a job takes, why it is a weaker one, and which keys do nothing. */
 @NullMarked
 public final class JobMethod {
 
   private JobMethod() {}
+
+  /** How a job comes to its result. */
+  public enum Kind {
+    ANALYSIS,
+    EVALUATION,
+    TRAINED,
+    DP_SGD,
+    SOLVED_HEAD,
+    CONTINUED_HEAD,
+    NOISY_HEAD
+  }
+
+  public static Kind kind(JobSpec job) {
+    if (job.analysis() != null || job.asksStatistics()) {
+      return Kind.ANALYSIS;
+    } else if (Exchanges.areNoisy(job)) {
+      return Kind.NOISY_HEAD;
+    } else if (Exchanges.areIn(job)) {
+      return Exchanges.continueHead(job) ? Kind.CONTINUED_HEAD : Kind.SOLVED_HEAD;
+    }
+    return job.rounds() == 0 ? Kind.EVALUATION : job.protectsRecords() ? Kind.DP_SGD : Kind.TRAINED;
+  }
+
+  /** Returns what a job gives up by taking a fallback; null if its method stays. */
+  public static PlanNote.@Nullable Cost cost(JobSpec wanted, JobSpec taken) {
+    if (Exchanges.continueHead(wanted)
+        && !Exchanges.continueHead(taken)
+        && !new JobClasses(wanted).names().isEmpty()) {
+      return PlanNote.Cost.CLASSES;
+    }
+    boolean same =
+        kind(wanted) == kind(taken)
+            && Exchanges.noisyVersion(wanted) == Exchanges.noisyVersion(taken)
+            && Exchanges.shareNoise(wanted) == Exchanges.shareNoise(taken)
+            && BalancedRounds.areIn(wanted) == BalancedRounds.areIn(taken);
+    return same ? null : wanted.protectsRecords() ? PlanNote.Cost.EPSILON : PlanNote.Cost.ACCURACY;
+  }
 
   /** Names the method of a job that fine-tunes a pretrained model, or solves that of a table. */
   public static Optional<String> name(JobSpec job) {

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -111,9 +112,18 @@ public record Submission(
       return this;
     }
     int quorum = openKeys.contains(QUORUM) ? found.quorum() : job.round().quorum();
-    List<JobSpec> all =
-        choices().stream().map(each -> withCohort(each, found.cohort(), quorum)).toList();
-    return new Submission(all.get(0), all, openKeys, stated);
+    return mapped(each -> withCohort(each, found.cohort(), quorum));
+  }
+
+  /** Returns it with a change to its job and to each fallback. */
+  public Submission mapped(UnaryOperator<JobSpec> change) {
+    return new Submission(
+        change.apply(job), fallbacks.stream().map(change).toList(), openKeys, stated);
+  }
+
+  /** Whether the sites' sizes may change its rounds. */
+  public boolean hasOpenRounds() {
+    return stated.filter(keys -> FittedRounds.applies(keys, job)).isPresent();
   }
 
   /** Returns it with the rounds that the sites' sizes have called for, if they were open. */
@@ -121,15 +131,11 @@ public record Submission(
     if (!FittedRounds.isFitted(found)) {
       return this; // each fallback keeps its own default
     }
-    List<JobSpec> all =
-        choices().stream()
-            .map(
-                each ->
-                    stated.filter(keys -> FittedRounds.applies(keys, each)).isPresent()
-                        ? FittedRounds.withRounds(each, found.rounds())
-                        : each)
-            .toList();
-    return new Submission(all.get(0), all, openKeys, stated);
+    return mapped(
+        each ->
+            stated.filter(keys -> FittedRounds.applies(keys, each)).isPresent()
+                ? FittedRounds.withRounds(each, found.rounds())
+                : each);
   }
 
   /**

@@ -82,6 +82,7 @@ public record HistoryFile(@Nullable String weights, ModelHistory history) {
           Json.MAPPER
               .reader()
               .without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+              .with(DeserializationFeature.READ_UNKNOWN_ENUM_VALUES_USING_DEFAULT_VALUE)
               .treeToValue(tree, ModelHistory.class));
     } catch (IOException e) {
       throw damaged(source, e);

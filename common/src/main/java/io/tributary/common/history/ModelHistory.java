@@ -78,6 +78,17 @@ public record ModelHistory(Origin origin, List<TrainingJob> jobs) {
         .toList();
   }
 
+  /** Says what the plans of its jobs mean for its answers. */
+  public List<String> caveats() {
+    return jobs.stream()
+        .flatMap(
+            job ->
+                job.notes()
+                    .flatMap(note -> note.caveat().stream())
+                    .map(text -> OneLine.of("Job " + job.name() + " " + text, Integer.MAX_VALUE)))
+        .toList();
+  }
+
   public List<String> withdrawalWarnings() {
     return jobs.stream()
         .flatMap(TrainingJob::withdrawalWarnings)

@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param threshold the probability above which a model of several labels answers one, as fitted on
  *     validation data, or a private job's default
  * @param disclosures the names of the {@link Disclosure}s of its method at real sites
+ * @param plan how its sites have shaped it
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record TrainingJob(
@@ -40,7 +41,8 @@ public record TrainingJob(
     @Nullable ClassCoverage classes,
     @Nullable List<Withdrawal> withdrawals,
     @Nullable Double threshold,
-    @Nullable List<String> disclosures) {
+    @Nullable List<String> disclosures,
+    @Nullable List<PlanNote> plan) {
 
   /** The noise that Tributary added. It cannot check what a user's own trainer adds. */
   public enum Noise {
@@ -88,6 +90,7 @@ public record TrainingJob(
 
   public TrainingJob {
     withdrawals = withdrawals == null || withdrawals.isEmpty() ? null : List.copyOf(withdrawals);
+    plan = plan == null || plan.isEmpty() ? null : List.copyOf(plan);
     Checks.required("name", name);
     Checks.atLeast("rounds", rounds, 0);
     Checks.required("noise", noise);
@@ -117,7 +120,8 @@ public record TrainingJob(
         job.objective() == Objective.MULTI_LABEL && Exchanges.beginWithAGuess(job)
             ? PRIVATE_THRESHOLD
             : null,
-        simulated ? null : Disclosure.ofTraining(job).stream().map(KebabCase::of).toList());
+        simulated ? null : Disclosure.ofTraining(job).stream().map(KebabCase::of).toList(),
+        null);
   }
 
   /** Returns the job at one of its checkpoints. */
@@ -135,7 +139,8 @@ public record TrainingJob(
         classes,
         withdrawals,
         threshold,
-        disclosures);
+        disclosures,
+        plan);
   }
 
   /** Notes a restore, which matters only to a private job. */
@@ -159,12 +164,17 @@ public record TrainingJob(
         sites == null
             ? this
             : at(rounds, new Sites(sites.count, sites.inEveryRound, null), evaluation);
+    counted = Kinds.with(counted, "plan", notes().map(PlanNote::withoutSiteNames).toList());
     return withdrawals == null
         ? counted
         : Kinds.with(
             counted,
             "withdrawals",
             withdrawals.stream().map(each -> new Withdrawal(null, each.date)).toList());
+  }
+
+  public Stream<PlanNote> notes() {
+    return Stream.ofNullable(plan).flatMap(List::stream);
   }
 
   Stream<String> withdrawalWarnings() {

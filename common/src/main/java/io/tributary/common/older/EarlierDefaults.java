@@ -12,6 +12,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.PrivateScore;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.model.BaseModel;
+import io.tributary.common.store.Json;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -44,6 +45,22 @@ public final class EarlierDefaults {
             .toList(),
         stated.openKeys(),
         Optional.of(stated));
+  }
+
+  /** Returns what a job's file gives if it names these sites; empty if it cannot. */
+  public static Optional<Submission> forSites(Submission job, List<String> sites) {
+    try {
+      return job.stated()
+          .map(
+              keys -> {
+                StatedJob named =
+                    keys.edited(List.of(), Map.of("sites", Json.of(sites)), "sites", keys.source());
+                OlderClones.followSites(job.job(), named.keys(), Set.of("sites"));
+                return withFallbacks(named, named.resolve(sites::size).job());
+              });
+    } catch (UserErrorException tooFewForItsOtherKeys) {
+      return Optional.empty();
+    }
   }
 
   /** Appends what the releases that merged a trained model into its base made of the same keys. */

@@ -31,7 +31,7 @@ public enum Disclosure {
   CHECK(
       "Asked about a job, a site says whether it would take part, why not, and which of the job's columns it lacks."),
   CHECK_COUNTS(
-      "For a job without differential privacy, it also names the columns that seem to have another unit. If it gives statistics, it adds its counts of usable records, and of unknown and filled cells."),
+      "For a job without differential privacy, it also names the columns that seem to have another unit. If it gives statistics, it adds its counts of usable records, and of unknown and filled cells. Without secure aggregation, it then also names the columns in which it merges the rare values of at least 10 persons."),
   ROUGH_SIZE(
       "Before fine-tuning, a site that gives statistics and has over 8,192 examples tells their number, rounded up to a power of two."),
   PROSE(

@@ -1,11 +1,10 @@
-// The view that starts a job, or first asks the sites whether they could take part.
+// The view that starts a job, or first shows its plan.
 import {Activity} from './activity.js';
 import {call, DRAFT_KEY, jobPath, post, reason, submit} from './api.js';
 import {readCatalogue} from './catalogue.js';
-import {button, el, marked, table} from './dom.js';
+import {button, el} from './dom.js';
 import {JobEditor} from './job-editor.js';
-
-/** @typedef {{usableRows?: number, missingColumns: string[], unknownValues: object, unseenValues?: object, filledValues?: object, otherUnits: string[], refusal?: string}} SiteCheck */
+import {agreed, shown, verdict} from './plan.js';
 
 const CATALOGUE_MILLIS = 5000;
 
@@ -59,8 +58,20 @@ function build(place, templates) {
     return result;
   }
 
+  /** @param {string} job */
+  async function planned(job) {
+    activity.show('Asking the sites…');
+    /** @type {import('./plan.js').Plan} */
+    const plan = await post('v1/plan', job);
+    activity.show('');
+    if (verdict(plan)) editor.warn(verdict(plan));
+    answers.replaceChildren(...shown(plan));
+    return plan;
+  }
+
   async function start() {
-    const job = await resolved();
+    const written = await resolved();
+    const job = written && await agreed(await planned(written), written);
     if (!job) return;
     const name = await submit(job);
     sessionStorage.removeItem(DRAFT_KEY);
@@ -72,11 +83,8 @@ function build(place, templates) {
     answers.replaceChildren();
     const job = await resolved();
     if (!job) return;
-    activity.show('Asking the sites…');
-    const checks = Object.entries(await post('v1/check', job));
-    const unable = checks.filter(([, check]) => check.refusal).length;
-    if (unable > 0) editor.warn(`${unable} of ${checks.length} sites cannot take part. The job starts only if the others make its quorum.`);
-    answers.append(checks.length > 0 ? table(['site', 'answer'], checks.map(row)) : 'No site is connected.');
+    const plan = await planned(job);
+    if (plan.awaitsSteward) await post('v1/check', job); // lays the draft before the stewards
   }
 
   editor = new JobEditor(templates, [
@@ -93,19 +101,4 @@ function build(place, templates) {
     activity.clearError();
     answers.replaceChildren();
   };
-}
-
-/** @param {[string, SiteCheck]} answer */
-function row([site, {usableRows, missingColumns, unknownValues, unseenValues = {}, filledValues = {}, otherUnits, refusal}]) {
-  const able = 'can take part' + (usableRows === undefined ? '' : `, with ${usableRows || 'fewer than 10'} examples`);
-  const notes = Object.entries({
-    'Missing columns': missingColumns,
-    'List all levels of': Object.keys(unknownValues),
-    'Unseen values count as other in': Object.keys(unseenValues),
-    'Missing values are filled in': Object.keys(filledValues),
-    'Another unit in': otherUnits,
-  })
-    .filter(([, columns]) => columns.length > 0)
-    .map(([what, columns]) => el('p', {class: 'hint'}, `${what}: ${columns.join(', ')}`));
-  return [site, el('div', {class: refusal ? 'bad' : 'good'}, ...marked(refusal ?? able), ...notes)];
 }

@@ -5,9 +5,11 @@ import io.tributary.common.base.Submission;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.history.PlanNote;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.older.StatedTimes;
 import io.tributary.common.store.DurableFiles;
+import io.tributary.common.store.Json;
 import io.tributary.coordinator.ledger.JobRow;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -19,13 +21,17 @@ import org.jspecify.annotations.NullMarked;
 import org.slf4j.LoggerFactory;
 
 /**
- * The fallbacks that jobs were submitted with: {@code fallbacks/RUN.json} in a home. Where a job
- * has taken one, {@code RUN.txt} says why. {@code RUN.times} lists the times that a job states
- * although they equal a default. {@code RUN.stated} holds its {@link StatedJob}. The job that
- * counts is always the ledger's.
+ * The fallbacks that jobs were submitted with: {@code fallbacks/RUN.json} in a home. {@code
+ * RUN.plan} has the notes of a job's plan, and {@code RUN.txt} that of a release up to 0.3.0.
+ * {@code RUN.times} lists the times that a job states although they equal a default. {@code
+ * RUN.stated} holds its {@link StatedJob}. The job that counts is always the ledger's.
  */
 @NullMarked
 public final class StoredFallbacks {
+  private static final int PLAN_FORMAT = 1;
+
+  record StoredPlan(int format, List<PlanNote> notes) {}
+
   private final Path directory;
 
   public StoredFallbacks(Path home) {
@@ -98,13 +104,46 @@ public final class StoredFallbacks {
     return StatedTimes.marked(row.spec(), statedTimes(row));
   }
 
-  public void keepNote(JobRow row, String note) {
-    write(row.runId() + ".txt", note.getBytes(StandardCharsets.UTF_8));
+  public void keepNotes(String runId, List<PlanNote> notes) {
+    if (!notes.isEmpty()) {
+      write(
+          runId + ".plan",
+          Json.of(new StoredPlan(PLAN_FORMAT, notes)).getBytes(StandardCharsets.UTF_8));
+    }
   }
 
-  public Optional<String> note(JobRow row) {
-    return read(row.spec(), row.runId() + ".txt")
-        .map(text -> new String(text, StandardCharsets.UTF_8));
+  /** Returns the notes of a job's plan. No round rests on them, so a damaged file only says so. */
+  public List<PlanNote> notes(JobRow row) {
+    return read(row.runId() + ".plan")
+        .map(StoredFallbacks::parseNotes)
+        .or(
+            () ->
+                read(row.spec(), row.runId() + ".txt")
+                    .map(text -> untyped(new String(text, StandardCharsets.UTF_8))))
+        .orElse(List.of());
+  }
+
+  private static List<PlanNote> parseNotes(byte[] json) {
+    try {
+      StoredPlan plan = Json.MAPPER.readValue(json, StoredPlan.class);
+      if (plan != null && plan.format() == PLAN_FORMAT && plan.notes() != null) {
+        return plan.notes();
+      }
+    } catch (IOException e) {
+      LoggerFactory.getLogger(StoredFallbacks.class).debug("a plan cannot be read", e);
+    }
+    return untyped("The job's plan in fallbacks/ is damaged, or of a newer release.");
+  }
+
+  private static List<PlanNote> untyped(String text) {
+    return List.of(PlanNote.of(PlanNote.Kind.OTHER, List.of(), List.of(), text, null));
+  }
+
+  public Optional<String> note(JobRow row) { // MERGE
+    return notes(row).stream()
+        .filter(n -> n.kind() != PlanNote.Kind.LEFT_OUT)
+        .map(PlanNote::text)
+        .reduce((a, b) -> a + " " + b);
   }
 
   private Optional<byte[]> read(JobSpec job, String name) {

@@ -39,6 +39,7 @@ public final class Scenario {
   @Nullable Integer sites;
   @Nullable String siteColumn;
   @Nullable String partition;
+  @Nullable String policy;
   double dropout;
   boolean masks;
   boolean compare;
@@ -102,6 +103,12 @@ public final class Scenario {
   /** How the data is dealt, such as {@code dirichlet:0.3}. */
   public Scenario partition(@Nullable String partition) {
     this.partition = partition;
+    return this;
+  }
+
+  /** The sites' policy: {@code default}, {@code none}, or a file with the key {@code policy}. */
+  public Scenario policy(@Nullable String policy) {
+    this.policy = policy;
     return this;
   }
 

@@ -1,11 +1,8 @@
 package io.tributary.simulation.run;
 
-import io.tributary.client.train.internal.data.Datasets;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.analysis.methods.AnalysisState;
-import io.tributary.common.base.BalancedRounds;
 import io.tributary.common.base.CachedStarts;
-import io.tributary.common.base.FittedRounds;
 import io.tributary.common.base.JobMethod;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
@@ -15,12 +12,10 @@ import io.tributary.common.history.ClassCoverage;
 import io.tributary.common.history.Histories;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.JobClasses;
-import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.ScratchDirectory;
-import io.tributary.common.tls.SiteName;
 import io.tributary.common.usage.Require;
 import io.tributary.coordinator.JobReader;
 import io.tributary.coordinator.internal.views.BegunJobs;
@@ -31,9 +26,7 @@ import io.tributary.simulation.virtual.BaselineRuns;
 import io.tributary.simulation.virtual.Cluster;
 import io.tributary.simulation.virtual.DataWarnings;
 import io.tributary.simulation.virtual.Deal;
-import io.tributary.simulation.virtual.FittedContext;
 import io.tributary.simulation.virtual.Liars;
-import io.tributary.simulation.virtual.NamedSites;
 import io.tributary.simulation.virtual.Partition;
 import io.tributary.simulation.virtual.SimulatedData;
 import io.tributary.simulation.virtual.SimulatedRecords;
@@ -41,8 +34,6 @@ import io.tributary.simulation.virtual.SimulatedValidation;
 import io.tributary.simulation.virtual.Simulation;
 import io.tributary.simulation.virtual.SimulationOptions;
 import io.tributary.simulation.virtual.SimulationResult;
-import io.tributary.simulation.virtual.SimulationRules;
-import io.tributary.simulation.virtual.SmallSitesPreview;
 import io.tributary.simulation.virtual.TableRows;
 import io.tributary.simulation.virtual.TestSet;
 import io.tributary.simulation.virtual.TrainerProcesses;
@@ -163,10 +154,7 @@ public final class ScenarioRun {
   }
 
   /** The options that defaults depend on count as stated, except in a run of an earlier release. */
-  private Submission submission(Path out, int sites) {
-    StatedJob stated = StatedJobs.read(job);
-    Optional<Submission> begun =
-        BegunJobs.like(stated, () -> JobReader.of(out.resolve("coordinator")));
+  private Submission submission(StatedJob stated, Optional<Submission> begun, int sites) {
     if ((stated.pretrained() != null
             || (stated.states("data.features") && !stated.states("rounds")))
         && begun.map(run -> run.stated().isPresent()).orElse(true)) {
@@ -194,46 +182,20 @@ public final class ScenarioRun {
       Path out, @Nullable Integer workers, @Nullable SimulatedData rows) throws IOException {
     int sites = data.sites();
     Partition partition = data.partition();
-    Submission submission = submission(out, sites);
+    StatedJob keys = StatedJobs.read(job);
+    Optional<Submission> begun =
+        BegunJobs.like(keys, () -> JobReader.of(out.resolve("coordinator")));
+    Submission submission = submission(keys, begun, sites);
     written = submission.stated();
     JobSpec stated = submission.job();
     if (rows != null) {
       rows = rows.forRun(stated, partition, out, this::warn);
     }
     SimulatedData dealt = rows == null ? data.runningText() : rows;
-    if (submission.forProse().isPresent() && isOnProse(stated, dealt, out)) {
-      stated = submission.forProse().orElseThrow().job();
-      listener.note(BalancedRounds.PROSE_NOTE);
-    }
-    if (stated.sites() != null || stated.validationSites() != null) {
-      Require.range("--sites", sites, 1, Partition.MAX_SITES);
-      List<String> names =
-          dealt.deal(stated, partition, sites, scenario.threads).keySet().stream()
-              .map(SiteName::value)
-              .toList();
-      NamedSites.requireValidationSites(stated, names);
-      stated = NamedSites.among(stated, names, this::warn);
-    }
-    if (rows != null && FittedContext.applies(stated, written.orElseThrow())) {
-      stated = rows.fitContext(stated, workers == null ? 1 : workers, out, listener::warning);
-    }
-    if (BalancedRounds.areIn(stated) && !written.orElseThrow().states("server")) {
-      stated =
-          SimulationRules.fitBalanced(
-              stated, written.orElseThrow(), sites, scenario.dropout, scenario.cohort);
-    }
-    JobSpec fitted =
-        SimulationRules.fit(
-            stated,
-            sites,
-            scenario.dropout,
-            scenario.seed,
-            scenario.rounds,
-            scenario.cohort,
-            scenario.quorum);
-    if (scenario.rounds == null && FittedRounds.applies(written.orElseThrow(), fitted)) {
-      fitted = withFittedRounds(fitted, dealt, out);
-    }
+    ScenarioPlan.Planned plan =
+        new ScenarioPlan(scenario, data, dealt, out, listener, this::warn)
+            .of(submission, begun.map(Submission::job), workers == null ? 1 : workers);
+    JobSpec fitted = plan.job();
     return new SimulationOptions(
         scenario.functions == null
             ? fitted
@@ -252,39 +214,8 @@ public final class ScenarioRun {
         null,
         false,
         scenario.precision,
-        scenario.functions);
-  }
-
-  private boolean isOnProse(JobSpec job, SimulatedData dealt, Path out) {
-    Require.range("--sites", data.sites(), 1, Partition.MAX_SITES);
-    Optional<Submission> begun =
-        BegunJobs.like(written.orElseThrow(), () -> JobReader.of(out.resolve("coordinator")));
-    if (begun.isPresent()) {
-      return !BalancedRounds.areIn(begun.get().job());
-    }
-    var sites = dealt.deal(job, data.partition(), data.sites(), scenario.threads);
-    JobSpec named =
-        NamedSites.among(
-            job, sites.keySet().stream().map(SiteName::value).toList(), warnedLater -> {});
-    return sites.entrySet().stream()
-        .filter(site -> ValidationJob.trainsAt(named, site.getKey().value()))
-        .allMatch(site -> Datasets.of(job, site.getValue().data().get()).isProse());
-  }
-
-  /** A run that has begun keeps its rounds, also one of an earlier release. */
-  private JobSpec withFittedRounds(JobSpec job, SimulatedData dealt, Path out) {
-    Optional<Submission> begun =
-        BegunJobs.like(written.orElseThrow(), () -> JobReader.of(out.resolve("coordinator")));
-    if (begun.isPresent()) {
-      return FittedRounds.withRounds(job, begun.get().job().rounds());
-    }
-    long largest =
-        dealt.deal(job, data.partition(), data.sites(), scenario.threads).entrySet().stream()
-            .filter(site -> ValidationJob.trainsAt(job, site.getKey().value()))
-            .mapToLong(site -> Datasets.of(job, site.getValue().data().get()).roughExamples())
-            .max()
-            .orElse(0);
-    return FittedRounds.of(job, FittedRounds.rounded(largest));
+        scenario.functions,
+        plan.terms());
   }
 
   private RunOutcome simulate(
@@ -329,7 +260,6 @@ public final class ScenarioRun {
         .ifPresent(start -> warnOfStart(stated, start));
     DataWarnings.tell(options.data().warnings(options), listener::warning);
 
-    SmallSitesPreview.warning(options).ifPresent(this::warn);
     Map<String, List<String>> refusals = AnalysisPreview.check(options, this::warn);
     SimulatedValidation validation =
         options.job().validationSites() == null ? null : new SimulatedValidation(options);

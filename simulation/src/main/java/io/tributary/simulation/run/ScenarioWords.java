@@ -20,6 +20,7 @@ final class ScenarioWords {
     all.add("sites", scenario.sites);
     all.add("site-column", scenario.siteColumn);
     all.add("partition", scenario.partition);
+    all.add("policy", scenario.policy);
     all.add("dropout", scenario.dropout);
     all.add("masks", scenario.masks);
     all.add("compare", scenario.compare ? true : null);

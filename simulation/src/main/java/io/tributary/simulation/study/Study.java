@@ -151,7 +151,8 @@ public final class Study {
     for (String word : words) {
       Require.that(word.lines().count() == 1, "an option is empty, or has a line break");
       for (String part : word.startsWith("--") ? word.split("=", 2) : new String[] {word}) {
-        if (Set.of("--data", "--test", "--config", "--network").contains(before)) {
+        if (Set.of("--data", "--test", "--config", "--network").contains(before)
+            || (before.equals("--policy") && Files.isRegularFile(Path.of(part)))) {
           for (Path file : DataFiles.at(Path.of(part))) {
             if (!contents.containsKey(file)) {
               try (InputStream in = Files.newInputStream(file)) {

@@ -31,6 +31,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ExecutionException;
@@ -55,7 +56,9 @@ public final class ClusterNode implements Cluster.Node {
       int threads,
       Precision precision,
       List<String> names,
-      Parcel data) {}
+      Parcel data,
+      Set<String> declining,
+      int leastCell) {}
 
   /** How a site's work ended; one of refusal, digest, evaluation and sums is there. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
@@ -94,7 +97,9 @@ public final class ClusterNode implements Cluster.Node {
             options.threadsPerWorker(),
             OutDirectory.precision(options),
             files.stream().map(SourceText::name).toList(),
-            data);
+            data,
+            options.terms().declining(),
+            options.terms().policy().leastCell());
     files.add(0, new SourceText("", Json.MAPPER.writeValueAsBytes(head)));
     long bytes = files.stream().mapToLong(file -> Integer.BYTES + file.bytes().length).sum();
     if (bytes > MAX_RECIPE_BYTES) {
@@ -131,7 +136,11 @@ public final class ClusterNode implements Cluster.Node {
     this.precision = head.precision();
     SortedMap<SiteName, SimulatedData.Site> dealt =
         NamedSites.asked(
-            job, data.deal(job, Partition.parse(head.partition()), head.sites(), threads));
+            job,
+            SiteTerms.apply(
+                data.deal(job, Partition.parse(head.partition()), head.sites(), threads),
+                head.declining(),
+                head.leastCell()));
     this.names = List.copyOf(dealt.keySet());
     this.sites = List.copyOf(dealt.values());
   }

@@ -16,13 +16,14 @@ import io.tributary.training.jobs.JobOutline;
 import io.tributary.training.pretrained.Checkpoint;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Lengthens the context of a {@code model.from} job that states none, until the texts of a
- * simulation fit.
+ * Finds the context in which the texts of a simulation fit, for a {@code model.from} job that
+ * states none.
  */
 @NullMarked
 public final class FittedContext {
@@ -55,13 +56,26 @@ public final class FittedContext {
       throws IOException {
     int length =
         OutDirectory.contextLength(out).orElseGet(() -> length(lengthened(job, texts, workers)));
-    if (length <= length(job)) {
-      return job;
-    }
-    warnings.accept(
-        "some texts are longer than the default of %d tokens, so this run has model.context-length: %d. State that in the job before real sites run it"
-            .formatted(length(job), length));
-    return withLength(job, length);
+    return length <= length(job) ? job : withLength(job, length);
+  }
+
+  public static JobSpec like(JobSpec longer, JobSpec job) {
+    return withLength(job, length(longer));
+  }
+
+  /** Says what the texts need, in a run that takes the longer context or that keeps the default. */
+  public static Optional<String> warning(JobSpec job, JobSpec longer, boolean taken) {
+    String effect =
+        taken
+            ? "this run has model.context-length: %d. State that in the job before real sites run it"
+            : "they are cut or left out, here as at real sites. To read them, state model.context-length: %d";
+    return longer.equals(job)
+        ? Optional.empty()
+        : Optional.of(
+            "some texts are longer than the default of "
+                + length(job)
+                + " tokens, so "
+                + effect.formatted(length(longer)));
   }
 
   /**

@@ -2,7 +2,6 @@ package io.tributary.simulation.virtual;
 
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
-import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.tls.SiteName;
@@ -15,6 +14,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /** Fits a job that was written for a real federation to the sites on this machine. */
@@ -60,14 +60,19 @@ public final class NamedSites {
     if (job.sites() == null) {
       return job.validationSites() == null ? dealt : training(job, dealt);
     }
-    List<String> missing = missing(job, dealt.keySet().stream().map(SiteName::value).toList());
-    if (!missing.isEmpty()) {
-      throw UserErrorException.usage(
-          "sites names %s, which are not simulated: leave them out".formatted(missing));
-    }
+
     SortedMap<SiteName, T> asked = new TreeMap<>(dealt);
     asked.keySet().retainAll(job.sites().stream().map(SiteName::new).collect(Collectors.toSet()));
     return asked;
+  }
+
+  static void requireSimulated(JobSpec job, Set<SiteName> sites, Set<String> declining) {
+    List<String> missing =
+        missing(
+            job, Stream.concat(sites.stream().map(SiteName::value), declining.stream()).toList());
+    Require.that(
+        missing.isEmpty(),
+        "sites names %s, which are not simulated: leave them out".formatted(missing));
   }
 
   private static <T> SortedMap<SiteName, T> training(JobSpec job, SortedMap<SiteName, T> dealt) {

@@ -35,12 +35,18 @@ import java.util.stream.Stream;
  *      /coordinator       a coordinator's home: ledger, model, spools
  * </pre>
  */
-final class OutDirectory {
+public final class OutDirectory {
   private static final String IDENTITY = "simulation.json";
   private static final int FIRST_FORMAT = 1;
 
   /** Only runs that deal by targets have it, so earlier releases still resume all others. */
-  private static final int FORMAT = 2;
+  private static final int TARGETS_FORMAT = 2;
+
+  /** Only runs that name their sites' policy have it. */
+  private static final int FORMAT = 3;
+
+  private static final String POLICY = "--policy";
+  private static final String DEALING = "format of the partition";
 
   private static final String TEXTS = "texts";
   private static final String PRECISION = "--precision";
@@ -96,7 +102,8 @@ final class OutDirectory {
   /** A new run of a study follows those that have begun, or its table would mix two partitions. */
   static boolean hasFirstFormat(Path out, JobSpec job, String dataDigest) throws IOException {
     if (Files.exists(out.resolve(IDENTITY))) {
-      return read(out.resolve(IDENTITY)).path("format").asInt() == FIRST_FORMAT;
+      JsonNode run = read(out.resolve(IDENTITY));
+      return run.path(run.has(DEALING) ? DEALING : "format").asInt() == FIRST_FORMAT;
     }
     JsonNode objective = Json.MAPPER.readTree(job.toJson()).path("objective");
     return anyOfStudy(
@@ -126,6 +133,20 @@ final class OutDirectory {
     return withoutInt8 ? Precision.AUTO_WITHOUT_INT8 : stated;
   }
 
+  /** Whether a run, or its study of the same sites, began without naming a policy. */
+  public static boolean beganWithoutPolicy(Path out, String dataName, int sites)
+      throws IOException {
+    return Files.exists(out.resolve(IDENTITY))
+        ? !read(out.resolve(IDENTITY)).has(POLICY)
+        : anyOfStudy(
+            out,
+            run ->
+                !run.has(POLICY)
+                    && run.path("--partition").asText().equals("by-file")
+                    && run.path("--sites").asInt() == sites
+                    && run.path("--data").asText().equals(dataName));
+  }
+
   private static boolean beganBeforeInt8(JsonNode run) {
     return run.at("/job/model").hasNonNull("base") && !run.has(PRECISION);
   }
@@ -153,7 +174,11 @@ final class OutDirectory {
 
   private static ObjectNode identity(SimulationOptions options) throws IOException {
     ObjectNode identity = Json.MAPPER.createObjectNode();
-    identity.put("format", options.data().dealsByTargets() ? FORMAT : FIRST_FORMAT);
+    int dealing = options.data().dealsByTargets() ? TARGETS_FORMAT : FIRST_FORMAT;
+    identity.put("format", dealing);
+    if (options.terms().asked() != null) {
+      identity.put("format", FORMAT).put(DEALING, dealing).put(POLICY, options.terms().asked());
+    }
     identity.put("--sites", options.sites());
     identity.put("--partition", options.partition().toString());
     identity.put("--dropout", options.dropout());

@@ -31,9 +31,14 @@ public interface SimulatedData {
    * @param data null where the trainer is not Tributary's own
    */
   record Site(int size, Function<TrainingEngine, LocalTrainer> trainer, Supplier<SiteData> data) {
-    /** A simulated site has no policy, so its sums may have small cells. */
+    /** Without a policy, its sums may have small cells. */
     static Site of(int size, Supplier<SiteData> data) {
-      return new Site(size, engine -> new ModelTrainer(engine, data.get()).withLeastCell(1), data);
+      return of(size, data, 1);
+    }
+
+    static Site of(int size, Supplier<SiteData> data, int leastCell) {
+      return new Site(
+          size, engine -> new ModelTrainer(engine, data.get()).withLeastCell(leastCell), data);
     }
 
     /** All tasks get the same data, which keeps its tokens and its split. */

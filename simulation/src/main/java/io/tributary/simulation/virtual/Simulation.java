@@ -13,6 +13,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.exchange.PrivateOutlook;
+import io.tributary.common.history.PlanNote;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.internal.ShownState;
@@ -48,6 +49,7 @@ import io.tributary.coordinator.ledger.SqliteLedger;
 import io.tributary.coordinator.ledger.UploadRow;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.store.ImportedModels;
+import io.tributary.coordinator.store.StoredFallbacks;
 import io.tributary.simulation.custom.CustomRounds;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -176,6 +178,7 @@ public final class Simulation {
       throw UserErrorException.usage("evaluate.on is test: name the test data by --test FILE");
     }
     SortedMap<SiteName, SimulatedData.Site> sites = NamedSites.asked(job, options.deal());
+    NamedSites.requireSimulated(job, sites.keySet(), options.terms().declining());
     SortedMap<SiteName, LocalPlan> plans = VirtualFleet.plans(job, options.data().unit(), sites);
     if (job.masksUpdates() && (options.masks() || Members.hasOneSet(job))) {
       List<String> names = sites.keySet().stream().map(SiteName::value).toList();
@@ -336,7 +339,12 @@ public final class Simulation {
     var submitted =
         ((ServedJobs) core.jobs()).submitOrGoOn(new Submission(job, List.of(), Set.of(), stated));
     CompletableFuture<JobSummary> ended =
-        submitted.thenCompose(view -> core.jobs().ended(job.name()));
+        submitted.thenCompose(
+            view -> {
+              new StoredFallbacks(options.out().resolve("coordinator"))
+                  .keepNotes(view.runId(), options.terms().notes());
+              return core.jobs().ended(job.name());
+            });
     fleet.startAll();
     boolean finished = time.runUntil(() -> ended.isDone() || core.failed().isDone());
     if (core.failed().isDone()) {
@@ -467,6 +475,10 @@ public final class Simulation {
   private List<String> notes() {
     List<String> notes = new ArrayList<>(coverage.shortfalls());
     notes.addAll(modelNotes.get());
+    options.terms().notes().stream()
+        .filter(PlanNote::warns)
+        .map(PlanNote::text)
+        .forEach(notes::add);
     return notes;
   }
 }

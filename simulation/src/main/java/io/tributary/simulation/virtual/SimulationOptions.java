@@ -49,7 +49,47 @@ public record SimulationOptions(
     TestSet test,
     boolean keepSpools,
     String precision,
-    ServerFunctions functions) {
+    ServerFunctions functions,
+    SiteTerms terms) {
+
+  /** For sites without a policy. */
+  public SimulationOptions(
+      JobSpec job,
+      SimulatedData data,
+      String dataName,
+      int sites,
+      Partition partition,
+      double dropout,
+      int workers,
+      int threadsPerWorker,
+      Path out,
+      Liars liars,
+      boolean masks,
+      Path initialWeights,
+      TestSet test,
+      boolean keepSpools,
+      String precision,
+      ServerFunctions functions) {
+    this(
+        job,
+        data,
+        dataName,
+        sites,
+        partition,
+        dropout,
+        workers,
+        threadsPerWorker,
+        out,
+        liars,
+        masks,
+        initialWeights,
+        test,
+        keepSpools,
+        precision,
+        functions,
+        SiteTerms.NONE);
+  }
+
   /**
    * Sites that have their data, on one worker; the name tells one simulation's data from another's.
    */
@@ -102,9 +142,12 @@ public record SimulationOptions(
             .formatted(liars.sites(), sites));
   }
 
-  /** Deals the data to the sites. */
+  /** Deals the data, and returns the sites that have not declined. */
   public SortedMap<SiteName, SimulatedData.Site> deal() {
-    return data.deal(job, partition, sites, threadsPerWorker);
+    return SiteTerms.apply(
+        data.deal(job, partition, sites, threadsPerWorker),
+        terms.declining(),
+        terms.policy().leastCell());
   }
 
   /** What the run computes in. In one that began before int8, {@code auto} goes without it. */

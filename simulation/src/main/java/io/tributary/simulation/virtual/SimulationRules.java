@@ -11,6 +11,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.job.internal.ValidationJob;
+import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.usage.Require;
 import java.util.Locale;
 
@@ -104,7 +105,7 @@ public final class SimulationRules {
               job,
               stated.states(Submission.QUORUM)
                   ? Math.min(training, job.round().quorum())
-                  : training / 2 + 1);
+                  : JobKeys.majority(training, 1));
     }
     if (dropout > 0 && dropout < 1 && !stated.states("round.max-attempts")) {
       // A simulation ends at a failed round, and this job has four times the usual rounds.

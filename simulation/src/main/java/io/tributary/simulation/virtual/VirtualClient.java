@@ -4,7 +4,6 @@ import io.tributary.client.ClientCore;
 import io.tributary.client.ClientPorts;
 import io.tributary.client.ReconnectBounds;
 import io.tributary.client.SessionBounds;
-import io.tributary.client.SitePolicy;
 import io.tributary.client.SiteSetup;
 import io.tributary.client.SiteTraining;
 import io.tributary.client.TaskExecutor;
@@ -22,11 +21,9 @@ import io.tributary.client.train.PrivateData;
 import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.TrainingTask;
-import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.NoisySchedule;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.model.BaseModel;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.TaskId;
@@ -36,7 +33,6 @@ import io.tributary.common.wire.WireListener;
 import io.tributary.training.RecordModel;
 import java.io.UncheckedIOException;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -55,25 +51,6 @@ import java.util.function.Supplier;
  * <p>On the simulation's thread only, but for training and evaluation.
  */
 final class VirtualClient implements LocalTrainer, SiteClasses.Holder {
-  /** No bound but the machine's: the job is that of whoever simulates. */
-  private static final SitePolicy POLICY =
-      Kinds.create(
-          SitePolicy.class,
-          Map.of(
-              "max-model-bytes",
-              8L << 30,
-              "max-base-bytes",
-              BaseModel.MAX_BYTES + (8L << 30),
-              "max-steps-per-task",
-              1_000_000_000_000L,
-              "least-cell",
-              1,
-              "pooled-cells",
-              true,
-              "shared-noise",
-              true,
-              "unmasked-histograms",
-              true));
 
   private final SiteName name;
   private final SimulatedData.Site site;
@@ -241,7 +218,7 @@ final class VirtualClient implements LocalTrainer, SiteClasses.Holder {
           ClientCore.open(
               new SiteSetup(
                   name,
-                  POLICY,
+                  fleet.policy,
                   SiteTraining.AS_THE_JOB_SAYS,
                   ReconnectBounds.DEFAULT,
                   WireLimits.DEFAULT,

@@ -2,6 +2,7 @@ package io.tributary.simulation.virtual;
 
 import io.tributary.client.ClientPorts;
 import io.tributary.client.SharedMemory;
+import io.tributary.client.SitePolicy;
 import io.tributary.client.TaskExecutor;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.TaskControl;
@@ -37,6 +38,7 @@ final class VirtualFleet {
   final Optional<ClusterDriver> cluster;
   final DropoutModel fate;
   final Liars liars;
+  final SitePolicy policy;
   final long records;
   final Function<SiteName, Optional<ClientPorts.Masks>> masks;
   final List<VirtualClient> away = new ArrayList<>();
@@ -86,6 +88,7 @@ final class VirtualFleet {
         plans.values().stream().mapToLong(LocalPlan::evaluationExamples).summaryStatistics();
     this.busiestWorker = Math.max(predictions.getMax(), predictions.getSum() / options.workers());
     this.liars = options.liars();
+    this.policy = options.terms().policy();
     this.fate =
         new DropoutModel(
             job.seed(),

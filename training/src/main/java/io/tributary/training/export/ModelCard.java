@@ -116,9 +116,11 @@ record ModelCard(
   }
 
   private String limitations() {
-    return history.warnings().isEmpty()
+    List<String> limits =
+        Stream.concat(history.warnings().stream(), history.caveats().stream()).toList();
+    return limits.isEmpty()
         ? ""
-        : history.warnings().stream()
+        : limits.stream()
             .map(warning -> "- " + escaped(warning) + "\n")
             .collect(Collectors.joining("", "\n## Limitations\n\n", ""));
   }

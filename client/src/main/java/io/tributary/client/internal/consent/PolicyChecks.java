@@ -92,19 +92,11 @@ public final class PolicyChecks {
   private static Optional<String> objectionToTerms(SitePolicy policy, JobSpec job) {
     String why = null;
     boolean trains = RoundProgram.of(job).evaluation() == RoundProgram.Evaluation.VALIDATION;
-    ExternalConfig external = job.model().external();
+
     if (isUnlisted(policy, job)) {
       why = "this site's policy.jobs has neither the job's name nor its digest";
 
-    } else if (policy.models() != null
-        && trains
-        && !allows(
-            policy.models(),
-            Objects.toString(job.model().preset(), ""),
-            List.of(
-                modelDigest(job),
-                external == null ? "" : external.program(),
-                job.model().base() == null ? "" : job.model().base().digest()))) {
+    } else if (lacksModel(policy, job)) {
       why = "this site's policy.models has neither the model's preset nor its digest";
     } else if (job.algorithmUsed() instanceof QFedAvg
         && !lets(policy, JobSpec.TRAINING_METRICS.get(0))) {
@@ -126,6 +118,20 @@ public final class PolicyChecks {
     return Optional.ofNullable(why)
         .or(() -> ReleasePolicy.objection(policy, givesStatistics(policy), job))
         .or(() -> objectionToUpdates(policy, job, job.rounds()));
+  }
+
+  /** Whether {@code policy.models} rules the job out. */
+  public static boolean lacksModel(SitePolicy policy, JobSpec job) {
+    ExternalConfig external = job.model().external();
+    return policy.models() != null
+        && RoundProgram.of(job).evaluation() == RoundProgram.Evaluation.VALIDATION
+        && !allows(
+            policy.models(),
+            Objects.toString(job.model().preset(), ""),
+            List.of(
+                modelDigest(job),
+                external == null ? "" : external.program(),
+                job.model().base() == null ? "" : job.model().base().digest()));
   }
 
   private static boolean isUnlisted(SitePolicy policy, JobSpec job) {

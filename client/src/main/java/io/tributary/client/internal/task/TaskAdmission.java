@@ -1,10 +1,8 @@
 package io.tributary.client.internal.task;
 
-import io.tributary.client.SiteConfig;
 import io.tributary.client.SitePolicy;
 import io.tributary.client.SiteSetup;
 import io.tributary.client.SiteTraining;
-import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.internal.analysis.ReleaseGate;
 import io.tributary.client.internal.analysis.SiteAnalysis;
@@ -15,6 +13,7 @@ import io.tributary.client.internal.consent.SiteConsent;
 import io.tributary.client.internal.home.StoredResults;
 import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.internal.storage.ClientStorage;
+import io.tributary.client.internal.task.DataChecks.Checked;
 import io.tributary.client.internal.terms.PrivateTerms;
 import io.tributary.client.internal.terms.RecentKeys;
 import io.tributary.client.internal.terms.SiteDatasets;
@@ -24,20 +23,13 @@ import io.tributary.client.internal.terms.UpdateTerms;
 import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.LocalTrainer;
-import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.PrivateData;
 import io.tributary.client.train.TaskRefusedException;
-import io.tributary.client.train.internal.data.Datasets;
-import io.tributary.common.base.BalancedRounds;
-import io.tributary.common.base.FittedRounds;
-import io.tributary.common.base.TunedDefaults;
-import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.TaskJobs;
-import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.program.RoundProgram;
@@ -50,15 +42,12 @@ import io.tributary.common.wire.v1.CheckAnswer;
 import io.tributary.common.wire.v1.CheckRequest;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.Obstacle;
-import io.tributary.common.wire.v1.Verdict;
 import io.tributary.training.finetune.MemoryNeed;
 import java.io.IOException;
 import java.time.Clock;
 import java.util.Arrays;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -74,12 +63,6 @@ public final class TaskAdmission implements JobExaminer {
 
   /** What a run's id has after the job's name: it tells runs of one job apart. */
   private static final Pattern RUN_SUFFIX = Pattern.compile("\\.[0-9a-f]{8}");
-
-  /**
-   * Data that a run has just waited for is not read again for it, or slow data would never be
-   * ready.
-   */
-  private static final long JUST_READ_MILLIS = 60_000;
 
   /** How long an answer waits for tokens. A coordinator waits 7 seconds for that to a check. */
   static final long ANSWER_MILLIS = 3_000;
@@ -97,8 +80,7 @@ public final class TaskAdmission implements JobExaminer {
   private final ReleaseGate gate;
   private final SpendAccount account;
   private final Map<String, Digest> begun = RecentKeys.map(); // the job, by run
-  private final Map<String, Long> waitedMillis =
-      RecentKeys.map(); // for its data, by the job's name
+  private final FreshData fresh;
   private byte[] lastJson;
   private JobSpec lastJob;
 
@@ -113,6 +95,7 @@ public final class TaskAdmission implements JobExaminer {
       Clock clock) {
     this.datasets = datasets;
     this.clock = clock;
+    this.fresh = new FreshData(trainer, clock);
     this.gate = gate;
     this.setup = setup;
     this.trainer = trainer;
@@ -163,7 +146,7 @@ public final class TaskAdmission implements JobExaminer {
       }
       if (!storage.isSimulated()) {
         begun.put(id.runId(), order.jobDigest());
-        waitedMillis.remove(order.terms().job().name());
+        fresh.takenBy(order.terms().job());
       }
       return order;
     } catch (TaskRefusedException e) {
@@ -209,7 +192,7 @@ public final class TaskAdmission implements JobExaminer {
       return;
     }
     TransformerConfig model = (TransformerConfig) job.modelConfig();
-    memoryNeed.apply(model).objection().ifPresent(TaskAdmission::refuseFor);
+    memoryNeed.apply(model).objection().ifPresent(DataChecks::refuseFor);
   }
 
   /** A job is offered again in every round. */
@@ -243,7 +226,7 @@ public final class TaskAdmission implements JobExaminer {
       throw new TaskRefusedException(
           "round is " + id.round() + " but the job has rounds 1 to " + job.rounds());
     }
-    objection(job).ifPresent(TaskAdmission::refuseFor);
+    objection(job).ifPresent(DataChecks::refuseFor);
     requireRoom(job);
     long expected =
         PolicyChecks.modelBytes(job) + (id.round() > (trains ? 1 : 0) ? job.sentVectorBytes() : 0);
@@ -255,27 +238,28 @@ public final class TaskAdmission implements JobExaminer {
               .formatted(model.totalBytes(), expected));
     }
     if (!storage.isSimulated() && !Digest.sha256(jobJson).equals(begun.get(run))) {
-      reload(job);
+      fresh.reload(job);
     }
     if (job.analysis() != null) {
       return new UpdateTerms(job, SiteAnalysis.PLAN, setup.limits());
     }
     if (account.governs(job)) {
       return new UpdateTerms(
-          privateTerms(
+          DataChecks.privateTerms(
               job,
               datasets.policyFor(job),
               setup.training(),
-              () -> storage.saving(job, run, "", () -> records(job, trainer)),
+              () -> storage.saving(job, run, "", () -> DataChecks.records(job, trainer)),
               account),
           setup.limits());
     }
     // An evaluation is the same for every choice.
     JobSpec here = trains ? TrainingChoices.chosen(setup.training(), job) : job;
-    LocalPlan plan = guarded(here, () -> storage.saving(job, run, "", () -> plan(run, here)));
+    LocalPlan plan =
+        DataChecks.guarded(here, () -> storage.saving(job, run, "", () -> plan(run, here)));
     if (trains) {
       PolicyChecks.objectionToSteps(datasets.policyFor(job), plan.steps() * job.passes())
-          .ifPresent(TaskAdmission::refuseFor);
+          .ifPresent(DataChecks::refuseFor);
     }
     return new UpdateTerms(here, plan, setup.limits());
   }
@@ -295,7 +279,7 @@ public final class TaskAdmission implements JobExaminer {
   }
 
   /**
-   * Says whether this site would train a job, by the rules by which it takes a task.
+   * Says whether this site would train a job.
    *
    * @param objection of its steward, its quiet hours or its file, which spares reading the data
    * @return empty if it may wait, and its texts are still being tokenized
@@ -305,38 +289,27 @@ public final class TaskAdmission implements JobExaminer {
     byte[] jobJson = request.getJobJson().toByteArray();
     try {
       JobSpec job = JobSpec.fromJson(jobJson);
-      Obstacle obstacle =
-          PolicyChecks.exceedsALimit(datasets.policyFor(job), job)
-              ? Obstacle.OBSTACLE_LIMIT
-              : Obstacle.OBSTACLE_OTHER;
-      SiteCheck check;
+      CheckAnswers answers = new CheckAnswers(job, datasets.policyFor(job), () -> describable(job));
+      CheckAnswer.Builder answer;
       if (objection.isPresent()) {
-        check = new SiteCheck(null, objection.get().reason());
-        obstacle =
-            objection.get().verdict() == Verdict.VERDICT_REFUSES
-                ? obstacle
-                : Obstacle.OBSTACLE_PASSING;
+        answer = answers.of(objection.get());
       } else {
         // A trainer cannot tell a check of its records from a task, and would keep them for the
         // next check.
-        boolean reloads = account.governs(job) && !begun.containsValue(Digest.sha256(jobJson));
-        Checked checked = checked(null, job, reloads);
+        Checked checked =
+            checked(
+                null, job, account.governs(job) && !begun.containsValue(Digest.sha256(jobJson)));
         if (checked.preparing() && mayWait) {
           return Optional.empty();
         }
-        check = checked.check();
-        obstacle = checked.obstacle(obstacle);
+        answer = answers.of(checked);
         LOG.info(
             "job={} the coordinator asks whether this site could take part: {}",
             job.name(),
-            check.refusal() == null ? "yes" : OneLine.of("no, " + check.refusal()));
+            answer.getReason().isEmpty() ? "yes" : "no, " + answer.getReason());
       }
-      Envelope.Builder answer =
-          ClientMessages.checked(request.getId(), check, obstacle).toBuilder();
-      if (check.refusal() == null || obstacle != Obstacle.OBSTACLE_OTHER) {
-        describeData(job, objection, answer.getCheckAnswerBuilder());
-      }
-      return Optional.of(answer.build());
+      return Optional.of(
+          Envelope.newBuilder().setCheckAnswer(answer.setId(request.getId())).build());
     } catch (UserErrorException
         | IllegalArgumentException
         | ArithmeticException e) { // of the job alone
@@ -346,34 +319,13 @@ public final class TaskAdmission implements JobExaminer {
     }
   }
 
-  /**
-   * Before a steward has approved, the size and the kind of texts leave only if the policy says so.
-   */
-  private void describeData(
-      JobSpec job, Optional<SiteConsent.Answer> objection, CheckAnswer.Builder answer) {
-    SitePolicy policy = datasets.policyFor(job);
-    boolean tells =
-        objection.filter(said -> said.verdict() != Verdict.VERDICT_RESTS).isPresent()
-            ? Boolean.TRUE.equals(policy.statistics())
-            : PolicyChecks.givesStatistics(policy);
-    if (!tells
-        || !TunedDefaults.followsData(job)
-        || account.governs(job)
-        || objection(job).isPresent()) {
-      return;
-    }
+  private Optional<SiteData> describable(JobSpec job) {
     try {
-      data.apply(job)
-          .map(own -> Datasets.atSite(job, own, true))
-          .ifPresent(
-              own -> {
-                answer.setRoughExamples(FittedRounds.rounded(own.roughExamples()));
-                if (BalancedRounds.areIn(job)) {
-                  answer.setProse(own.isProse());
-                }
-              });
+      return account.governs(job) || objection(job).isPresent()
+          ? Optional.empty()
+          : data.apply(job);
     } catch (TaskRefusedException toldByTheCheck) {
-      // The answer has the reason already.
+      return Optional.empty();
     }
   }
 
@@ -433,65 +385,6 @@ public final class TaskAdmission implements JobExaminer {
     return finding;
   }
 
-  /** The answer to {@code job check}, with what it means for a run. */
-  private record Checked(SiteCheck check, Kind kind, RuntimeException refusalOrNull) {
-    Obstacle obstacle(Obstacle otherwise) {
-      if (refusalOrNull != null && Outlook.TOO_MANY_STEPS.isThatOf(refusalOrNull)) {
-        return Obstacle.OBSTACLE_LIMIT;
-      } else if (refusalOrNull != null && Outlook.TOO_FEW_ROWS.isThatOf(refusalOrNull)) {
-        return Obstacle.OBSTACLE_FEW_ROWS;
-      }
-      return kind == Kind.READING ? Obstacle.OBSTACLE_PASSING : otherwise;
-    }
-
-    boolean preparing() {
-      return refusalOrNull != null && Outlook.PREPARING.isThatOf(refusalOrNull);
-    }
-
-    static Checked refused(RuntimeException refusal, Kind otherwise) {
-      return new Checked(
-          new SiteCheck(null, refusal.getMessage()), kindOf(refusal, otherwise), refusal);
-    }
-
-    /** A passing trouble is left to the tasks, which are tried again. */
-    static Kind kindOf(RuntimeException refusal, Kind otherwise) {
-      if (Outlook.PASSING.isThatOf(refusal)) {
-        return Kind.FITS;
-      }
-      if (Outlook.READING.isThatOf(refusal) || Outlook.PREPARING.isThatOf(refusal)) {
-        return Kind.READING;
-      }
-      if (Outlook.UNSUITED.isThatOf(refusal)) {
-        return Kind.UNFIT;
-      }
-      return otherwise == Kind.UNFIT && isByBudget(refusal) ? Kind.OVER_BUDGET : otherwise;
-    }
-
-    Finding finding() {
-      return kind == Kind.FITS ? Finding.FITS : new Finding(kind, check.refusal());
-    }
-  }
-
-  /** Whether the account has refused, where nothing else of that kind can be thrown. */
-  static boolean isByBudget(RuntimeException refusal) {
-    Throwable cause = refusal instanceof TaskRefusedException ? refusal.getCause() : refusal;
-    return cause instanceof UserErrorException error
-        && error.kind() == UserErrorException.Kind.REFUSED;
-  }
-
-  private void reload(JobSpec job) {
-    Long waited = waitedMillis.get(job.name());
-    if (waited == null || Math.abs(clock.millis() - waited) > JUST_READ_MILLIS) {
-      var unused =
-          guarded(
-              job,
-              () -> {
-                trainer.reload(job);
-                return job;
-              });
-    }
-  }
-
   /** A site that joins late pays only for the rounds to come. */
   @Override
   public int publishedRounds(String run) {
@@ -506,20 +399,20 @@ public final class TaskAdmission implements JobExaminer {
 
   private void noteWait(JobSpec job, TaskRefusedException refusal) {
     if (Outlook.READING.isThatOf(refusal) || Outlook.PREPARING.isThatOf(refusal)) {
-      waitedMillis.put(job.name(), clock.millis());
+      fresh.awaitedBy(job);
     }
   }
 
   /** The run is null for {@code job check}. */
   private Checked checked(String run, JobSpec job, boolean reloads) {
     try {
-      objection(job).ifPresent(TaskAdmission::refuseFor);
+      objection(job).ifPresent(DataChecks::refuseFor);
       if (publishedRounds(run) == 0) { // later rounds start from other weights
-        repeat(job).ifPresent(TaskAdmission::refuseFor);
+        repeat(job).ifPresent(DataChecks::refuseFor);
       }
       requireRoom(job);
       if (reloads) {
-        reload(job);
+        fresh.reload(job);
       }
     } catch (TaskRefusedException e) {
       return Checked.refused(e, Kind.UNFIT);
@@ -532,165 +425,27 @@ public final class TaskAdmission implements JobExaminer {
             "",
             () ->
                 account.governs(job)
-                    ? checkedPrivately(
+                    ? DataChecks.checkedPrivately(
                         run, publishedRounds(run), job, policy, setup.training(), trainer, account)
-                    : checkedPlainly(run, job, policy, setup.training(), trainer, gate));
+                    : DataChecks.checkedPlainly(run, job, policy, setup.training(), trainer, gate));
     if (checked.kind() == Kind.READING) {
-      waitedMillis.put(job.name(), clock.millis());
+      fresh.awaitedBy(job);
     }
     return checked;
   }
 
-  public static SiteCheck check(
-      JobSpec job,
-      SitePolicy policy,
-      SiteTraining training,
-      LocalTrainer trainer,
-      ReleaseGate gate) {
-    return checkedPlainly(null, job, policy, training, trainer, gate).check();
-  }
-
-  private static Checked checkedPlainly(
-      String run,
-      JobSpec job,
-      SitePolicy policy,
-      SiteTraining training,
-      LocalTrainer trainer,
-      ReleaseGate gate) {
-    try {
-      PolicyChecks.objectionToModel(policy, job).ifPresent(TaskAdmission::refuseFor);
-      JobSpec here =
-          job.rounds() == 0 || job.analysis() != null ? job : TrainingChoices.chosen(training, job);
-      // Until the base model brings its tokenizer, an epoch is counted in bytes and seems too long.
-      boolean stepsKnown =
-          job.rounds() > 0
-              && (job.model().base() == null
-                  || here.local().epochs() == null
-                  || BaseFiles.find(job.model().base()).isPresent());
-      Consumer<LocalPlan> steps =
-          plan ->
-              PolicyChecks.objectionToSteps(policy, plan.steps() * job.passes())
-                  .filter(any -> stepsKnown)
-                  .ifPresent(TaskAdmission::refuseSteps);
-      SiteCheck found =
-          guarded(
-              here,
-              () ->
-                  job.analysis() != null
-                      ? SiteAnalysis.check(run, job, policy, trainer, gate)
-                      : gate.checkSolving(run, job, policy, trainer.check(here, steps)));
-      // Two counts that differ by one tell of one person.
-      SiteCheck told =
-          PolicyChecks.givesStatistics(policy)
-              ? found
-              : new SiteCheck(
-                  null, found.missingColumns(), Map.of(), found.otherUnits(), found.refusal());
-      if (job.masksUpdates()) { // the counts of single sites are then no one's business
-        told =
-            new SiteCheck(
-                told.usableRows(),
-                told.missingColumns(),
-                told.unknownValues(),
-                told.otherUnits(),
-                told.refusal());
-      }
-      Kind unfit = found.missingColumns().isEmpty() ? Kind.UNFIT_RECORDS : Kind.UNFIT;
-      return new Checked(told, found.refusal() == null ? Kind.FITS : unfit, null);
-    } catch (TaskRefusedException e) {
-      return Checked.refused(e, Kind.UNFIT_RECORDS);
-    }
-  }
+  /** Whether the account has refused, where nothing else of that kind can be thrown. */
+  static boolean isByBudget(RuntimeException r) {
+    return DataChecks.isByBudget(r);
+  } // MERGE
 
   public static PrivateTerms privateTerms(
-      JobSpec job,
-      SitePolicy policy,
-      SiteTraining training,
-      Supplier<PrivateData> data,
-      SpendAccount account) {
-    PrivateTerms terms =
-        account.terms(job.rounds() == 0 ? job : TrainingChoices.chosen(training, job), data);
-    PolicyChecks.objectionToSteps(policy, terms.job().local().steps())
-        .ifPresent(TaskAdmission::refuseSteps);
-    return terms;
+      JobSpec a, SitePolicy b, SiteTraining c, Supplier<PrivateData> d, SpendAccount e) {
+    return DataChecks.privateTerms(a, b, c, d, e);
   }
 
-  /**
-   * Answers with the number of records, missing columns and the rule that refuses: nothing of what
-   * records hold.
-   */
   public static SiteCheck checkPrivate(
-      JobSpec job,
-      SitePolicy policy,
-      SiteTraining training,
-      LocalTrainer trainer,
-      SpendAccount account) {
-    return checkedPrivately(null, 0, job, policy, training, trainer, account).check();
-  }
-
-  private static Checked checkedPrivately(
-      String run,
-      int roundsBehind,
-      JobSpec job,
-      SitePolicy policy,
-      SiteTraining training,
-      LocalTrainer trainer,
-      SpendAccount account) {
-    SiteCheck check = new SiteCheck(null, null);
-    try {
-      PolicyChecks.objectionToModel(policy, job).ifPresent(TaskAdmission::refuseFor);
-      if (run != null) {
-        SpendAccount.requirePrivate(job); // whatever the data is, as for a task
-      }
-      PrivateData data = records(job, trainer);
-      check =
-          new SiteCheck(
-              (long) data.records().count(), data.missingColumns(), Map.of(), List.of(), null);
-      account.check(run, roundsBehind, privateTerms(job, policy, training, () -> data, account));
-      return new Checked(check, Kind.FITS, null);
-    } catch (TaskRefusedException | UserErrorException e) {
-      // Once the records are counted, a refusal may tell their number.
-      boolean tellsCount =
-          check.usableRows() != null && check.missingColumns().isEmpty() && !isByBudget(e);
-      return new Checked(
-          Kinds.with(check, "refusal", e.getMessage()),
-          Checked.kindOf(e, tellsCount ? Kind.UNFIT_RECORDS : Kind.UNFIT),
-          e);
-    }
-  }
-
-  /** What a site's owner should know of its records for a job that its account governs. */
-  public static List<DataProblem> privateFindings(SiteConfig site, JobSpec job, SiteData data) {
-    ModelTrainer trainer = new ModelTrainer(null, data);
-    SiteCheck check =
-        checkPrivate(job, site.policy(), site.training(), trainer, SpendAccount.read(site));
-    if (check.refusal() != null) {
-      return List.of(new DataProblem(DataProblem.Severity.REFUSED, null, null, check.refusal()));
-    }
-    return DataFindings.ofRecords(trainer.records(job), site.data().person());
-  }
-
-  private static PrivateData records(JobSpec job, LocalTrainer trainer) {
-    return guarded(job, () -> trainer.records(job));
-  }
-
-  private static <T> T guarded(JobSpec job, Supplier<T> planning) {
-    try {
-      return planning.get();
-    } catch (TaskRefusedException e) {
-      throw e;
-    } catch (RuntimeException e) {
-      // Its message may tell of this site's data: it goes to this site's log only.
-      LOG.error("run={} cannot be planned on this site's data", job.name(), e);
-      throw new TaskRefusedException(
-          "this site's trainer cannot plan the job", Outlook.PASSING.cause(e));
-    }
-  }
-
-  private static void refuseFor(String reason) {
-    throw new TaskRefusedException(reason);
-  }
-
-  private static void refuseSteps(String reason) {
-    throw new TaskRefusedException(reason, Outlook.TOO_MANY_STEPS.cause(null));
+      JobSpec a, SitePolicy b, SiteTraining c, LocalTrainer d, SpendAccount e) {
+    return DataChecks.checkPrivate(a, b, c, d, e);
   }
 }

@@ -29,6 +29,7 @@ import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.Jobs;
 import io.tributary.coordinator.SiteView;
 import io.tributary.coordinator.internal.housekeeping.JobEraser;
+import io.tributary.coordinator.internal.planning.PlanView;
 import io.tributary.coordinator.internal.scheduling.Sites;
 import io.tributary.coordinator.internal.views.JobHistories;
 import io.tributary.coordinator.internal.views.JobResults;
@@ -87,6 +88,7 @@ import java.util.function.Function;
  * POST /v1/models            the same for a model's description and history
  * POST /v1/weights/DIGEST/bytes/N   a piece of them, in Base64
  * POST /v1/check             a job as text → each connected site's {@link SiteCheck}, by name
+ * POST /v1/plan              a job as text → its {@link PlanView}
  * GET  /v1/sites               list of {@link SiteView}: who is connected or ejected
  * POST /v1/sites/NAME/eject    → 200 and its {@link SiteView}
  * POST /v1/sites/NAME/readmit
@@ -164,7 +166,12 @@ final class AdminApi {
         Route.action("/v1/weights", call -> settleWeights(submission(call.body()).job()), operator),
         Route.action("/v1/models", call -> settleModel(call.body()), operator),
         Route.upload("/v1/weights/NAME/bytes/N", this::appendWeights, operator),
-        Route.action("/v1/check", call -> check(submission(call.body())), operator),
+        Route.action(
+            "/v1/check",
+            call -> planned(sites.plan(submission(call.body()), true).thenApply(PlanView::checks)),
+            operator),
+        Route.action(
+            "/v1/plan", call -> planned(sites.plan(submission(call.body()), false)), operator),
         Route.query(
             "/v1/choice",
             call -> seen(sites.choice(submission(call.body())).thenApply(JobKeys::of)),
@@ -271,9 +278,8 @@ final class AdminApi {
     return Answer.of(200, JobResults.of(views().of(views().named(job))));
   }
 
-  private Answer check(Submission job) {
-    return done(sites.check(job), Sites.CHECK_MILLIS + ANSWER_TIMEOUT_MILLIS, 200)
-        .orElseGet(AdminApi::busy);
+  private static Answer planned(CompletableFuture<?> answer) {
+    return done(answer, Sites.PLAN_MILLIS + ANSWER_TIMEOUT_MILLIS, 200).orElseGet(AdminApi::busy);
   }
 
   private JobViews views() {

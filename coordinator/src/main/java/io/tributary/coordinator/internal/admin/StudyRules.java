@@ -99,7 +99,8 @@ final class StudyRules {
         "POST /v1/jobs/NAME/export/checkpoint",
         "POST /v1/jobs/NAME/export/report",
         "POST /v1/jobs/NAME/export/tables");
-    declare(Rule.SENT_JOB, "POST /v1/check", "POST /v1/choice", "POST /v1/weights");
+    declare(
+        Rule.SENT_JOB, "POST /v1/check", "POST /v1/plan", "POST /v1/choice", "POST /v1/weights");
     declare(Rule.NEW_JOB, "POST /v1/jobs");
     declare(Rule.SENT_HISTORY, "POST /v1/histories");
   }

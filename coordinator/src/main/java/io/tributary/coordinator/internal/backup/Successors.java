@@ -150,6 +150,7 @@ public final class Successors {
     keepHistory(row, before);
     StoredFallbacks stored = new StoredFallbacks(home);
     stored.keepStatedTimes(row, stored.statedTimes(before));
+    stored.keepNotes(runId, stored.notes(before));
     stored
         .stated(before)
         .ifPresent(stated -> stored.keepStated(runId, statedOf(spec, stated, before.spec())));

@@ -3,21 +3,13 @@ package io.tributary.coordinator.internal.scheduling;
 import static io.tributary.common.config.UserErrorException.failed;
 import static io.tributary.common.config.UserErrorException.refused;
 
-import com.google.protobuf.ByteString;
-import io.tributary.common.algorithm.Custom;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.TaskJobs;
 import io.tributary.common.job.internal.ShownState;
-import io.tributary.common.job.internal.ValidationJob;
-import io.tributary.common.older.EarlierDefaults;
-import io.tributary.common.older.StatedTimes;
-import io.tributary.common.program.AnalysisProgram;
-import io.tributary.common.receipts.Pseudonyms;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.WireLimits;
@@ -32,8 +24,6 @@ import io.tributary.coordinator.internal.housekeeping.JobEraser;
 import io.tributary.coordinator.internal.scheduling.ActiveJobs.Job;
 import io.tributary.coordinator.internal.sites.BaseSender;
 import io.tributary.coordinator.internal.sites.ConnectedSites;
-import io.tributary.coordinator.internal.views.ExternalValidation;
-import io.tributary.coordinator.internal.views.JobHistories;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.DataCoverage;
 import io.tributary.coordinator.job.JobStatus;
@@ -43,12 +33,10 @@ import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.store.CoordinatorHome;
-import io.tributary.coordinator.store.ImportedModels;
 import io.tributary.coordinator.store.StoredFallbacks;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -78,7 +66,7 @@ public final class ServedJobs implements Jobs {
 
   private final Path home;
   private final Ledger ledger;
-  private final WireLimits limits;
+
   private final CoordinatorCore.Options options;
   private final CoordinatorCore.Ports ports;
   private final ConnectedSites sites;
@@ -90,7 +78,8 @@ public final class ServedJobs implements Jobs {
   final SiteRemarks remarks;
   private final UnconfirmedJobs unconfirmed;
   private final JobStatuses statuses;
-  private final SharedDefaults defaults;
+  final QueuedPlans plans;
+  final JobIntake intake;
   private final Map<String, Asked> asked = new HashMap<>();
   private final Set<String> retried = new HashSet<>(); // stranded runs that were resumed
 
@@ -115,7 +104,7 @@ public final class ServedJobs implements Jobs {
       Membership membership) {
     this.home = home;
     this.ledger = ledger;
-    this.limits = limits;
+
     this.options = options;
     this.ports = ports;
     this.sites = sites;
@@ -142,12 +131,9 @@ public final class ServedJobs implements Jobs {
         new JobStores(
             home, ledger, limits, options, ports, runId -> active.find(runId).map(Job::runner));
     this.statuses = new JobStatuses(views, active, sites);
-    this.defaults =
-        new SharedDefaults(home, ledger, membership, ports.timer(), () -> audit, this::startQueued);
-  }
-
-  SharedDefaults defaults() {
-    return defaults;
+    this.plans =
+        new QueuedPlans(home, ledger, sites, active, ports.timer(), () -> audit, this::startQueued);
+    this.intake = new JobIntake(home, ledger, limits, options, ports, membership, this::described);
   }
 
   ActiveJobs active() {
@@ -168,13 +154,13 @@ public final class ServedJobs implements Jobs {
 
   @Override
   public CompletableFuture<JobView> submit(JobSpec job) {
-    Submission known = defaults.submissionOf(job);
+    Submission known = intake.submissionOf(job);
     return ask(() -> statuses.answer(add(known, ownUser())));
   }
 
   @Override
   public CompletableFuture<JobView> submit(JobSpec job, String submitter) {
-    return submit(defaults.submissionOf(job), submitter);
+    return submit(intake.submissionOf(job), submitter);
   }
 
   @Override
@@ -191,7 +177,7 @@ public final class ServedJobs implements Jobs {
 
   @Override
   public CompletableFuture<JobView> submitOrGoOn(JobSpec job) {
-    return submitOrGoOn(defaults.submissionOf(job));
+    return submitOrGoOn(intake.submissionOf(job));
   }
 
   /** The same with the fallbacks that a new job gets. */
@@ -246,89 +232,16 @@ public final class ServedJobs implements Jobs {
     return audit == Audit.NONE ? "" : Audit.user();
   }
 
-  private void requireRunnable(JobSpec job) {
-    if (job.evaluatesOnTest() && ports.test().isEmpty()) {
-      throw UserErrorException.usage(
-          "evaluate.on is test, but a coordinator has no data: leave it out and let the sites keep a validation set, or use `tributary simulate --test FILE`");
-    }
-    if (Custom.isIn(job.aggregation(), job.server()) && ports.foldHook().isEmpty()) {
-      throw UserErrorException.usage(Custom.ONLY_SIMULATED);
-    }
-    ImportedModels.of(home).require(job);
-    JobFit.require(job, limits, options.usableDiskBytes().getAsLong(), ports.remote());
-  }
-
   private JobRow add(Submission sent, String submitter) {
-    // The plain YAML of a table comes without the fallbacks that a command would add.
-    Submission given =
-        sent.stated()
-            .filter(any -> active.membership().isDeployed())
-            .filter(
-                any -> sent.job().data().features() != null && sent.withoutStatedKeys().isPlain())
-            .map(stated -> EarlierDefaults.withFallbacks(stated, sent.job()))
-            .orElse(sent);
-    JobSpec submitted = given.job();
     // This comes first, because a submitter who got no answer asks again and must hear just this.
-    if (ledger.jobNamed(submitted.name()).isPresent()) {
-      throw nameTaken(submitted);
-    }
-    if (submitted.validationSites() != null) {
-      JobSpec validation = ValidationJob.planned(submitted);
-      if (ledger.jobNamed(validation.name()).isPresent()) {
-        throw nameTaken(validation);
-      }
-    }
+    intake.requireFreeName(sent.job());
     requireServing();
-    JobSpec job = AnalysisProgram.inNewestFormat(StatedTimes.unmarked(submitted));
-    List<JobSpec> fallbacks =
-        job.analysis() == null
-            ? given.fallbacks().stream().map(StatedTimes::unmarked).toList()
-            : AnalysisProgram.forOlderSites(job).stream()
-                .filter(any -> active.membership().isDeployed())
-                .toList();
-    Submission submission = new Submission(job, fallbacks, given.openKeys(), given.stated());
-    submission.choices().forEach(this::requireRunnable);
-    int queued = ledger.countJobs(Set.of(JobState.QUEUED));
-    if (queued >= options.maxQueuedJobs()) {
-      throw refused(
-          ("%s jobs are waiting and limits.max-queued-jobs is %s: submit it again when some are"
-                  + " done, or stop some")
-              .formatted(queued, options.maxQueuedJobs()));
-    }
-    byte[] pseudonymKey = new byte[Pseudonyms.KEY_BYTES];
-    ports.random().nextBytes(pseudonymKey);
-    JobRow row =
-        new JobRow(
-            "%s.%08x".formatted(job.name(), ports.random().nextInt()),
-            job.name(),
-            job,
-            JobState.QUEUED,
-            "",
-            ByteString.copyFrom(pseudonymKey),
-            ports.clock().instant());
-    new StoredFallbacks(home).keep(row, submission);
-    if (active.membership().isDeployed()) { // in a simulation, every time is firm
-      new StoredFallbacks(home).keepStatedTimes(row, StatedTimes.of(given));
-    }
-    new JobHistories(ledger, home).keepStart(row);
-    if (!ledger.addJob(row)) {
-      throw nameTaken(job);
-    }
-    active.membership().refresh();
-    if (!submitter.isEmpty()) {
-      ledger.keepSubmitter(row.runId(), submitter);
-    }
+    JobRow row = intake.add(sent, submitter);
     ports.crash().reached(CrashMoment.JOB_SUBMITTED);
     LOG.info("job={} submitted as {}", row.name(), row.runId());
     announce(row);
     startQueued();
     return row(row.runId());
-  }
-
-  private UserErrorException nameTaken(JobSpec job) {
-    return refused(
-        "this home already has a job %s, %s: give the new one another name"
-            .formatted(job.name(), described(views.named(job.name()))));
   }
 
   private JobRow addOrGoOn(Submission given) {
@@ -337,24 +250,7 @@ public final class ServedJobs implements Jobs {
       return add(given, ownUser());
     }
     JobRow row = known.get();
-    Submission settled = given.settledAs(row.spec().round()).withRoundsOf(row.spec());
-    JobSpec job = settled.job();
-    List<JobSpec> fallbacks = settled.fallbacks().stream().map(StatedTimes::unmarked).toList();
-    if (!fallbacks.contains(row.spec())
-        && !Arrays.equals(
-            row.spec().toJson(), TaskJobs.continuing(row.jobJson().toByteArray(), job).toJson())) {
-      throw refused(
-          ("this home already has a job %s that is not the same as this one, %s: give the new one"
-                  + " another name or choose another `home` in the configuration")
-              .formatted(row.name(), described(row)));
-    }
-    if (row.state().isEnded()) {
-      throw refused(
-          ("this very job %1$s was run already, %2$s; `tributary job show %1$s` says where its"
-                  + " model is: to train again, give it another name or choose another `home` in the"
-                  + " configuration")
-              .formatted(row.name(), described(row)));
-    }
+    intake.requireSame(row, given);
     if (row.isStranded()) {
       return resume(row);
     }
@@ -399,22 +295,12 @@ public final class ServedJobs implements Jobs {
     startQueued();
   }
 
-  /** Submits a completed job's validation, once. A simulation runs that by itself. */
   private void validate(JobRow row) {
-    JobSpec job = row.spec();
-    if (job.validationSites() == null
-        || row.state() != JobState.COMPLETED
-        || !active.membership().isDeployed()) {
-      return;
-    }
-    JobView trained = views.of(row);
-    if (trained.modelDirectory() == null
-        || ExternalValidation.inLedger(ledger, job, trained).isPresent()) {
-      return;
-    }
     try {
-      JobSpec validation = ValidationJob.of(job, trained.modelDigest());
-      add(new Submission(validation, List.of()), ledger.submitter(row.runId()).orElse(""));
+      intake
+          .validationOf(row, views)
+          .ifPresent(
+              job -> add(new Submission(job, List.of()), ledger.submitter(row.runId()).orElse("")));
     } catch (UserErrorException e) {
       LOG.warn("job={} is not validated: {}", row.name(), e.getMessage());
     }
@@ -434,13 +320,13 @@ public final class ServedJobs implements Jobs {
       }
       Optional<JobRow> settled;
       try {
-        settled = defaults.settle(row);
+        settled = plans.settle(row);
       } catch (UserErrorException e) { // its files, as in takeUp
         fail(e);
         return;
       }
       views.changed();
-      if (settled.isEmpty() && defaults.isPolling(row)) {
+      if (settled.isEmpty() && plans.isPolling(row)) {
         return; // it keeps its place for these few seconds
       }
       settled.ifPresent(this::leaveQueue);
@@ -448,7 +334,7 @@ public final class ServedJobs implements Jobs {
   }
 
   private void leaveQueue(JobRow row) {
-    boolean hasWaited = defaults.release(row);
+    boolean hasWaited = plans.release(row);
     ledger.setJobState(row.runId(), JobState.RUNNING, "");
     takeUp(row.in(JobState.RUNNING, ""));
     if (hasWaited) {
@@ -867,7 +753,7 @@ public final class ServedJobs implements Jobs {
 
   private void announce(JobRow row, boolean byOperator) {
     if (row.state() != JobState.QUEUED) {
-      boolean unusedWaited = defaults.release(row);
+      boolean unusedWaited = plans.release(row);
     }
     views.changed();
     String state = row.shownState().toString();

@@ -3,32 +3,26 @@ package io.tributary.coordinator.internal.scheduling;
 import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBuf;
 import io.tributary.common.base.Submission;
-import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.internal.JobStudy;
 import io.tributary.common.job.internal.ValidationJob;
-import io.tributary.common.model.TableConfig;
-import io.tributary.common.older.StatedTimes;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.time.Durations;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.ProtocolException;
-import io.tributary.common.wire.SiteCheck;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireConnection;
 import io.tributary.common.wire.WireListener;
 import io.tributary.common.wire.v1.CatalogueRequest;
-import io.tributary.common.wire.v1.CheckAnswer;
-import io.tributary.common.wire.v1.CheckRequest;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.LogRequest;
 import io.tributary.common.wire.v1.Refusal;
 import io.tributary.coordinator.SiteView;
+import io.tributary.coordinator.internal.planning.PlanView;
+import io.tributary.coordinator.internal.planning.Planner;
 import io.tributary.coordinator.internal.sites.Catalogues;
 import io.tributary.coordinator.internal.sites.ConnectedSites;
 import io.tributary.coordinator.internal.sites.ReadingBudget;
-import io.tributary.coordinator.internal.sites.SiteVersion;
 import io.tributary.coordinator.job.JobInbox;
 import io.tributary.coordinator.job.Timer;
 import io.tributary.coordinator.ledger.Ledger;
@@ -36,7 +30,6 @@ import io.tributary.coordinator.ledger.NewestMap;
 import io.tributary.coordinator.store.EjectedSites;
 import java.nio.file.Path;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -48,7 +41,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -61,8 +53,8 @@ import org.slf4j.LoggerFactory;
 public final class Sites {
   private static final Logger LOG = LoggerFactory.getLogger(Sites.class);
 
-  /** How long sites have to say whether they could take part in a job. */
-  public static final long CHECK_MILLIS = 7_000;
+  /** The longest that {@link #plan} takes. */
+  public static final long PLAN_MILLIS = 2 * SiteSurvey.ANSWER_MILLIS;
 
   /** A site that breaks the protocol so often gets no tasks, so that no round waits for it ... */
   static final int MAX_VIOLATIONS = 3;
@@ -70,16 +62,6 @@ public final class Sites {
   /** ... until one of its connections has lasted so long. */
   static final long PROBATION_MILLIS = 30_000;
 
-  /** A question to all sites that is not answered yet. */
-  private record Check(
-      Set<String> columns,
-      Set<SiteName> awaited,
-      SortedMap<String, SiteCheck> answers,
-      Poll poll,
-      CompletableFuture<SortedMap<String, SiteCheck>> done) {}
-
-  private final Map<Long, Check> checks = new HashMap<>();
-  private long lastCheck;
   private final Map<SiteName, Long> lastHeardMillis =
       new NewestMap<>(LogEntry.MAX_SITES); // of those that left
   private final Map<SiteName, Integer> violations = new HashMap<>();
@@ -88,7 +70,8 @@ public final class Sites {
   private final Timer timer;
   private final ConnectedSites connected;
   private final ActiveJobs jobs;
-  private final SharedDefaults defaults;
+  private final QueuedPlans plans;
+  private final JobIntake intake;
   private final SiteRemarks remarks;
   private final Function<String, Path> models;
   private final ClosedJobs closed;
@@ -110,14 +93,14 @@ public final class Sites {
     this.timer = timer;
     this.connected = connected;
     this.jobs = jobs.active();
-    this.defaults = jobs.defaults();
+    this.plans = jobs.plans;
+    this.intake = jobs.intake;
     this.remarks = jobs.remarks;
     this.models = jobs::models;
     this.closed = closed;
     this.ejected = ejected;
     this.ledger = ledger;
     this.reminders = new ReleaseReminders(ledger);
-    defaults.pollBy(this::poll);
   }
 
   public Catalogues catalogues() {
@@ -212,7 +195,7 @@ public final class Sites {
     catalogues.remove(site);
     jobs.capable(site, List.of()); // no job waits for its steward any more
     jobs.disconnected(site);
-    defaults.sitesChanged();
+    plans.sitesChanged();
   }
 
   private void giveUpTasks(SiteName site) {
@@ -227,141 +210,20 @@ public final class Sites {
 
   // ---- who could take part ----
 
-  /** Returns the job or fallback that {@link #check} would ask about. */
+  /** Returns the job or fallback that the sites' releases allow now. */
   public CompletableFuture<JobSpec> choice(Submission job) {
-    return OwnerThread.ask(owner, () -> CompletableFuture.completedFuture(defaults.choice(job)));
+    return ask(() -> Planner.draft(job, plans.survey.factsNow(job)));
   }
 
-  /** Asks every connected site whether it could take part in a job; nothing is trained or kept. */
-  public CompletableFuture<SortedMap<String, SiteCheck>> check(Submission job) {
+  /** Plans a job with the sites that are here now; nothing is trained or kept. */
+  public CompletableFuture<PlanView> plan(Submission job, boolean asksStewards) {
     return OwnerThread.ask(
         owner,
-        () -> {
-          jobs.membership().refresh();
-          return begin(
-                  StatedTimes.unmarked(defaults.choice(job)), any -> true, /* tentative= */ false)
-              .done();
-        });
-  }
-
-  private CompletableFuture<Poll> poll(JobSpec job, Predicate<String> asked) {
-    Check check = begin(job, asked, /* tentative= */ true);
-    return check.done().thenApply(any -> check.poll());
-  }
-
-  private Check begin(JobSpec job, Predicate<String> asked, boolean tentative) {
-    long id = ++lastCheck;
-    Check check =
-        new Check(
-            new HashSet<>(),
-            connected.names(),
-            new TreeMap<>(),
-            new Poll(),
-            new CompletableFuture<>());
-    checks.put(id, check);
-    check
-        .awaited()
-        .removeIf(site -> !ValidationJob.trainsAt(job, site.value()) || !asked.test(site.value()));
-    if (!job.namedSites().isEmpty()) {
-      jobs.membership().refresh();
-      for (String site : job.namedSites()) {
-        boolean unknown = jobs.membership().isStranger(new SiteName(site));
-        check
-            .answers()
-            .put(site, new SiteCheck(null, unknown ? Membership.STRANGER : "not connected"));
-      }
-    }
-    if (job.modelConfig() instanceof TableConfig table) {
-      table.features().forEach(feature -> check.columns().add(feature.name()));
-      check.columns().add(table.label().name());
-    } else if (job.analysis() != null) {
-      check.columns().addAll(job.analysis().columnNames());
-    }
-    Envelope request =
-        Envelope.newBuilder()
-            .setCheckRequest(
-                CheckRequest.newBuilder()
-                    .setId(id)
-                    .setTentative(tentative)
-                    .setJobJson(ByteString.copyFrom(JobStudy.without(job).toJson())))
-            .build();
-    for (SiteName site : List.copyOf(check.awaited())) {
-      SiteVersion version = jobs.version(site);
-      if (version.isFirstRelease() || version.objection(job).isPresent()) {
-        check.awaited().remove(site);
-        check.answers().put(site.value(), new SiteCheck(null, version.objection(job).orElse(null)));
-        continue;
-      }
-      boolean unusedSent = connected.send(site, request);
-      check
-          .answers()
-          .put(
-              site.value(),
-              new SiteCheck(
-                  null,
-                  "no answer within "
-                      + Durations.ofMillis(CHECK_MILLIS)
-                      + ": it may still be reading its data, ask again"));
-    }
-    check
-        .answers()
-        .forEach(
-            (site, answer) ->
-                check
-                    .poll()
-                    .willingness()
-                    .put(
-                        site,
-                        answer.refusal() == null ? Willingness.ACCEPTS : Willingness.DECLINES));
-    check
-        .awaited()
-        .forEach(site -> check.poll().willingness().put(site.value(), Willingness.UNDECIDED));
-    Runnable unusedCancel =
-        timer.schedule(
-            timer.nowMillis() + (check.awaited().isEmpty() ? 0 : CHECK_MILLIS),
-            () -> checks.remove(id).done().complete(check.answers()));
-    return check;
-  }
-
-  /** A site's own words are shown only as its reason. */
-  private static Map<String, Long> ofColumns(Check check, Map<String, Long> counts) {
-    Map<String, Long> known = new HashMap<>(counts);
-    known.keySet().retainAll(check.columns());
-    return known;
-  }
-
-  private void checked(SiteName site, CheckAnswer answer) {
-    Check check = checks.get(answer.getId());
-    if (check == null || !check.awaited().remove(site)) {
-      return;
-    }
-    check.poll().willingness().put(site.value(), Willingness.of(answer));
-    check.poll().sizes().put(site.value(), answer.getRoughExamples());
-    if (answer.hasProse()) {
-      check.poll().prose().put(site.value(), answer.getProse());
-    }
-
-    check
-        .answers()
-        .put(
-            site.value(),
-            new SiteCheck(
-                answer.hasUsableRows() ? answer.getUsableRows() : null,
-                answer.getMissingColumnsList().stream()
-                    .filter(check.columns()::contains)
-                    .distinct()
-                    .toList(),
-                ofColumns(check, answer.getUnknownValuesMap()),
-                answer.getOtherUnitsList().stream()
-                    .filter(check.columns()::contains)
-                    .distinct()
-                    .toList(),
-                answer.getReason().isEmpty() ? null : OneLine.of(answer.getReason()),
-                ofColumns(check, answer.getUnseenValuesMap()),
-                ofColumns(check, answer.getFilledValuesMap())));
-    if (check.awaited().isEmpty()) {
-      check.done().complete(check.answers());
-    }
+        () ->
+            plans
+                .survey
+                .preview(intake.completed(job), asksStewards)
+                .thenApply(plan -> PlanView.of(plan, job)));
   }
 
   // ---- what sites do ----
@@ -452,7 +314,7 @@ public final class Sites {
           boolean unusedSent = connected.send(site, entry);
         }
       }
-      if (jobs.count() == 0 && !defaults.holdsAny()) {
+      if (jobs.count() == 0 && !plans.holdsAny()) {
         // otherwise it is not done here, and is told of that job's end
         closed.connected(site);
       }
@@ -469,7 +331,8 @@ public final class Sites {
       if (trusted) {
         jobs.connected(site);
       }
-      defaults.connected(site, capabilities);
+      plans.survey.connected(site, capabilities);
+      plans.sitesChanged();
       if (violations.containsKey(site)) {
         Runnable passed =
             () -> {
@@ -522,7 +385,7 @@ public final class Sites {
         catalogues.put(site, message.getCatalogue().toBuilder().clearRemarks().build());
         remarks.heard(site, message.getCatalogue().getRemarksList());
       } else if (message.hasCheckAnswer()) {
-        checked(site, message.getCheckAnswer());
+        plans.survey.answered(site, message.getCheckAnswer());
       } else if (message.hasModelRequest()) {
         closed
             .model(site, message.getModelRequest(), models)

@@ -6,6 +6,7 @@ import io.tributary.common.history.Histories;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.history.ModelHistory;
 import io.tributary.common.history.Origin;
+import io.tributary.common.history.PlanNote;
 import io.tributary.common.history.TrainingJob;
 import io.tributary.common.job.Scores;
 import io.tributary.common.model.BaseModel;
@@ -187,7 +188,11 @@ public final class JobHistories {
             digest,
             own.map(kept -> records.subList(0, records.indexOf(kept) + 1)).orElse(records),
             rounds);
-    return withReports(withClasses(job, own), records, own, sites.keySet())
+    List<PlanNote> plan =
+        new StoredFallbacks(home)
+            .notes(job).stream().flatMap(note -> note.after(sites.keySet()).stream()).toList();
+    return withReports(
+            Kinds.with(withClasses(job, own), "plan", plan), records, own, sites.keySet())
         .withThreshold(
             own.map(RoundRecord::heldOut)
                 .map(RoundRecord.HeldOut::scores)

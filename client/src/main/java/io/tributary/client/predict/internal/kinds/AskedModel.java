@@ -114,10 +114,15 @@ public record AskedModel(Path path, ModelDescription description, Supplier<float
     if (Objective.of(description.config()) != Objective.MULTI_LABEL) {
       return Optional.empty();
     }
-    return (Files.exists(path) && !isHuggingFace(path)
-            ? Optional.of(Histories.of(path, description))
-            : Histories.ofBase(description.config().base()).map(HistoryFile::history))
-        .flatMap(ModelHistory::threshold);
+    return history().flatMap(ModelHistory::threshold);
+  }
+
+  public Optional<ModelHistory> history() {
+    return Files.exists(path) && !isHuggingFace(path)
+        ? Optional.of(Histories.of(path, description))
+        : Optional.ofNullable(description.config().base())
+            .flatMap(Histories::ofBase)
+            .map(HistoryFile::history);
   }
 
   /** The trees or the regression, if it is an analysis. Refuses one that cannot predict. */

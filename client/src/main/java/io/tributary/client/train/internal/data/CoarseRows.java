@@ -3,6 +3,7 @@ package io.tributary.client.train.internal.data;
 import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.client.data.internal.tables.PersonCount;
 import io.tributary.common.model.TableConfig;
+import io.tributary.common.wire.SiteCheck;
 import io.tributary.training.table.ScaledRows;
 import java.util.BitSet;
 import java.util.List;
@@ -21,6 +22,7 @@ public final class CoarseRows {
 
   private final TableConfig model;
   private final ScaledRows all;
+  private final IntToLongFunction persons;
   private final int leastCell;
   private final BitSet smallClasses = new BitSet();
   private final int classesLeft;
@@ -32,6 +34,7 @@ public final class CoarseRows {
   public CoarseRows(TableConfig model, ScaledRows all, IntToLongFunction persons, int leastCell) {
     this.model = model;
     this.all = all;
+    this.persons = persons;
     this.leastCell = leastCell;
     float[] row = new float[model.inputs() + 1];
     int[] labels = new int[all.count()];
@@ -88,6 +91,35 @@ public final class CoarseRows {
             "exact sums need at least %d training rows%s (policy.least-cell), each of another person, and this site has fewer. A job that needs this site trains its model instead, which is weaker; any other goes on without it"
                 .formatted(leastCell, smallClasses.isEmpty() ? "" : " of a class"))
         : Optional.empty();
+  }
+
+  /**
+   * Names the columns that change for so many persons that a coordinator may hear it. The label
+   * stands for the rows that are left out.
+   */
+  public List<String> widelyMerged() {
+    PersonCount[] changed =
+        PersonCount.forCells(columns.size() + 1, Math.max(leastCell, SiteCheck.LEAST_COUNT));
+    int[] merging =
+        IntStream.range(0, columns.size()).filter(f -> columns.get(f).merges()).toArray();
+    float[] row = new float[model.inputs() + 1];
+    for (int i = 0, next = 0; i < all.count(); i++) {
+      if (next == kept.length || kept[next] != i) {
+        changed[columns.size()].add(persons.applyAsLong(i));
+        continue;
+      }
+      next++;
+      all.source().read(i, row);
+      for (int f : merging) {
+        if (columns.get(f).merged(row[f]) != row[f]) {
+          changed[f].add(persons.applyAsLong(i));
+        }
+      }
+    }
+    return IntStream.rangeClosed(0, columns.size())
+        .filter(f -> changed[f].isEnough())
+        .mapToObj(f -> f < columns.size() ? model.features().get(f).name() : model.label().name())
+        .toList();
   }
 
   /** Says what is left out and merged, for the site's own eyes. */

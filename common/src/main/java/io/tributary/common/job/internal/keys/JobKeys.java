@@ -142,4 +142,9 @@ public final class JobKeys {
         && !job.path("local").hasNonNull("class-weights")
         && !job.at("/algorithm/name").asText().equals("ditto");
   }
+
+  /** Returns the default quorum of so many sites. */
+  public static int majority(int sites, int min) {
+    return Math.max(min, sites / 2 + 1);
+  }
 }

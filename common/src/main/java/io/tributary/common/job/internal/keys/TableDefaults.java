@@ -122,7 +122,7 @@ public final class TableDefaults {
             job.at("/privacy/masked").asBoolean() ? PrivacyRules.FEWEST_MEMBERS : 1);
     int cohort = Math.max(min, Math.min(RoundRules.MAX_COHORT, sites));
     fill("round.cohort", cohort, "default: all sites");
-    fill("round.quorum", Math.max(min, cohort / 2 + 1), "default: a majority of the sites");
+    fill("round.quorum", JobKeys.majority(cohort, min), "default: a majority of the sites");
   }
 
   private void fillTraining(boolean solves) {

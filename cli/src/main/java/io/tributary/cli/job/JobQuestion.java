@@ -1,0 +1,276 @@
+package io.tributary.cli.job;
+
+import io.tributary.cli.StandardStreams;
+import io.tributary.cli.options.CoordinatorQuestion;
+import io.tributary.cli.progress.LiveLine;
+import io.tributary.common.analysis.report.AnalysisReport;
+import io.tributary.common.base.JobMethod;
+import io.tributary.common.base.StatedJob;
+import io.tributary.common.base.Submission;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.history.HistoryFile;
+import io.tributary.common.history.ModelHistory;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.ShownState;
+import io.tributary.common.store.Json;
+import io.tributary.coordinator.AdminClient;
+import io.tributary.coordinator.JobDetails;
+import io.tributary.coordinator.JobReader;
+import io.tributary.coordinator.JobResult;
+import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.SiteView;
+import io.tributary.coordinator.internal.planning.PlanView;
+import io.tributary.coordinator.internal.views.JobResults;
+import io.tributary.coordinator.internal.views.ShownLoss;
+import io.tributary.coordinator.job.BestRound;
+import io.tributary.coordinator.job.DataCoverage;
+import io.tributary.coordinator.job.JobStatus;
+import io.tributary.coordinator.job.PrivateResults;
+import java.io.BufferedReader;
+import java.io.InputStreamReader;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+
+/** Asks about jobs, and prints the answer for whom it is. */
+@NullMarked
+abstract class JobQuestion extends CoordinatorQuestion {
+
+  /** The lines of the plan, which the job's notes would repeat. */
+  private final Set<String> told = new HashSet<>();
+
+  /** The coordinator, or the home that it has left. */
+  final JobReader jobs() {
+    return isRemote() ? coordinator() : JobReader.of(home());
+  }
+
+  /** Prints where a job stands, and then its result or what qualifies its scores. */
+  final int show(Object answer, JobStatus status, BiConsumer<PrintWriter, JobSpec> text) {
+    return show(answer, status, jobs().spec(status.job()), new RunEnding(), text);
+  }
+
+  private int show(
+      Object answer,
+      JobStatus status,
+      JobSpec spec,
+      RunEnding ending,
+      BiConsumer<PrintWriter, JobSpec> text) {
+    boolean completed = ShownState.of(status.state()) == ShownState.COMPLETED;
+    Optional<JobResult> result =
+        completed
+                && spec.analysis() != null
+                && !JobResults.isDeleted(jobs().job(status.job()).job())
+            ? Optional.of(jobs().result(status.job()))
+            : Optional.empty();
+    Optional<String> warning =
+        completed ? new BestRound(spec, status.history()).notConverged() : Optional.empty();
+    Optional<ModelHistory> history = history(spec, status);
+    Map<String, Object> json = Json.fields(answer);
+    history.ifPresent(known -> json.put("modelHistory", known.fields()));
+    result.ifPresent(found -> json.put(AnalysisReport.KEY, found.analysis()));
+    warning.ifPresent(why -> json.put("warning", why));
+    return output.print(
+        json,
+        out -> {
+          text.accept(out, spec);
+          result.ifPresent(found -> out.printf("%n%s%n", OneLine.ofEach(found.text())));
+          history.ifPresent(
+              known -> {
+                out.println();
+                known.lines().forEach(out::println);
+              });
+          if (ShownLoss.isNoisy(spec)) {
+            ending.result(
+                PrivateResults.remark(spec, new BestRound(spec, status.history()).kept(false)));
+          }
+          warning.ifPresent(ending::warning);
+          ending.print(out);
+        });
+  }
+
+  final int show(JobDetails job) {
+    return show(job, job.status(), (out, spec) -> details(out, job, spec));
+  }
+
+  private static void details(PrintWriter out, JobDetails job, JobSpec spec) {
+    study(out, spec);
+    JobTexts.details(out, job, spec);
+    JobTexts.contributors(out, job, spec);
+    JobTexts.externalValidation(out, job, spec);
+  }
+
+  private Optional<ModelHistory> history(JobSpec spec, JobStatus status) {
+    return ModelHistory.isKeptFor(spec)
+        ? HistoryFile.of(jobs().history(status.job()))
+            .map(HistoryFile::history)
+            .or(() -> Optional.of(ModelHistory.statedBy(spec, status.round())))
+        : Optional.empty();
+  }
+
+  private static void study(PrintWriter out, JobSpec job) {
+    BiConsumer<String, @Nullable String> line =
+        (key, text) -> {
+          if (text != null) {
+            out.println(key + ": " + OneLine.ofEach(text));
+          }
+        };
+    line.accept("study", job.study());
+    line.accept("purpose", job.purpose());
+    line.accept("reference", job.reference());
+    line.accept("data set", job.dataset());
+    line.accept("sites", job.sites() == null ? null : String.join(", ", job.sites()));
+    line.accept("method", JobMethod.name(job).orElse(null));
+  }
+
+  /** Sets a job going, and follows it if that is wanted. */
+  final int start(WaitOptions waiting, Supplier<JobView> start) {
+    Duration timeout = waiting.timeout();
+    JobView job;
+    try {
+      job = start.get();
+    } catch (UserErrorException e) {
+      if (!(e.getCause() instanceof TimeoutException)) {
+        throw e;
+      }
+      LiveLine.finish();
+      err().println("tributary: " + e.getMessage());
+      return JobWatch.OUTCOME_UNKNOWN;
+    }
+    JobTexts.unknownSites(err(), job);
+    if (!waiting.wanted) {
+      printNotes(job);
+      return tell(job, JobTexts::line);
+    }
+    JobTexts.line(err(), job);
+    JobWatch watch = watch(job.job());
+    return conclude(watch, watch.await(job, timeout));
+  }
+
+  private void printNotes(JobView job) {
+    try {
+      jobs()
+          .job(job.job())
+          .notes()
+          .forEach(
+              note ->
+                  err()
+                      .println(
+                          (DataCoverage.isWarning(note) ? BestRound.WARNING : "")
+                              + OneLine.ofEach(note)));
+    } catch (UserErrorException e) {
+      // The job was taken, so this must not look like a failure.
+      err().println("`tributary job show " + job.job() + "` says how much the job reads.");
+    }
+  }
+
+  final JobWatch watch(String name) {
+    return new JobWatch(() -> jobs().job(name), () -> !(jobs() instanceof AdminClient), err());
+  }
+
+  /** Prints a job that was followed, and returns the exit code for its state. */
+  final int conclude(JobWatch watch, JobDetails job) {
+    LiveLine.finish();
+
+    try {
+      JobSpec spec = jobs().spec(job.job().job());
+      JobDetails withoutNotes =
+          new JobDetails(
+              job.job(), job.status(), List.of(), job.contributors(), job.externalValidation());
+      show(
+          job,
+          job.status(),
+          spec,
+          watch.ending(spec, job),
+          (out, any) -> details(out, withoutNotes, spec));
+      if (!output.json()) {
+        NextSteps.afterWaiting(out(), job.job(), route());
+        out().flush();
+      }
+    } catch (UserErrorException e) {
+      // The coordinator may have left meanwhile. That does not change how the job ended.
+      err().println("tributary: " + OneLine.ofEach(e.getMessage()));
+      output.print(job, out -> JobTexts.line(out, job.job()));
+    }
+    return JobWatch.exitCode(job.job());
+  }
+
+  final Submission resolve(StatedJob stated) {
+    return resolve(
+        stated, () -> coordinator().sites().stream().filter(SiteView::connected).count());
+  }
+
+  final Submission resolve(StatedJob stated, LongSupplier connectedSites) {
+    return DefaultCohort.atSubmission(
+        stated, this::jobs, connectedSites, Optional.ofNullable(config), err());
+  }
+
+  /** Shows the plan, and returns the job to submit. */
+  private Submission agreed(Submission job) {
+    Optional<PlanView> asked = Optional.empty();
+    try {
+      asked =
+          AskedPlans.of(job, coordinator())
+              .or(
+                  () ->
+                      Optional.of(job)
+                          .filter(any -> job.job().protectsRecords())
+                          .map(any -> AskedPlans.ofOlder(job, coordinator())));
+    } catch (UserErrorException e) {
+      LoggerFactory.getLogger(JobQuestion.class)
+          .debug("the plan is not known; submitting says why, if that fails too", e);
+    }
+    if (asked.isEmpty()) {
+      return job;
+    }
+    PlanView plan = asked.get();
+    Stream.of(
+            PlanTexts.method(plan),
+            PlanTexts.sites(plan),
+            PlanTexts.notes(plan),
+            PlanTexts.outcome(plan).stream())
+        .flatMap(lines -> lines)
+        .map(OneLine::ofEach)
+        .filter(told::add)
+        .forEach(err()::println);
+    if (plan.costs().isEmpty() || output.json() || !StandardStreams.isOnTerminal()) {
+      PlanTexts.advice(plan).ifPresent(err()::println);
+      return job;
+    }
+    return PlanTexts.choose(
+        plan,
+        job,
+        new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)),
+        err(),
+        Duration.ofMinutes(2));
+  }
+
+  final JobView submit(Submission written) {
+    Submission submission = agreed(written);
+    JobSpec job = submission.job();
+    return coordinator()
+        .submitBody(
+            submission.toJson(),
+            bytes ->
+                LiveLine.show(
+                    "uploading the base model: %d of %d MB"
+                        .formatted(bytes / 1_000_000, job.model().base().bytes() / 1_000_000)));
+  }
+
+  final <T> int tell(T answer, BiConsumer<PrintWriter, T> text) {
+    return output.print(answer, out -> text.accept(out, answer));
+  }
+}

@@ -1,0 +1,120 @@
+package io.tributary.cli.job;
+
+import io.tributary.common.base.Submission;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.coordinator.internal.planning.PlanView;
+import io.tributary.coordinator.job.BestRound;
+import io.tributary.coordinator.round.Attendance;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+
+/** Shows a job's plan in a terminal, and asks about a fallback that has a cost. */
+@NullMarked
+final class PlanTexts {
+  private PlanTexts() {}
+
+  static Stream<String> method(PlanView plan) {
+    return Stream.ofNullable(plan.methodName()).map(name -> "method: " + name);
+  }
+
+  static Stream<String> sites(PlanView plan) {
+    SortedMap<String, String> later = new TreeMap<>(plan.away());
+    SortedMap<String, String> declining = new TreeMap<>();
+    plan.checks()
+        .forEach(
+            (site, check) -> {
+              if (check.refusal() != null && !later.containsKey(site)) {
+                (plan.undecided().contains(site) ? later : declining).put(site, check.refusal());
+              }
+            });
+    return Stream.of(
+            Map.entry("taking part: ", Attendance.names(plan.accepting())),
+            Map.entry("not yet: ", Attendance.listed(later)),
+            Map.entry("not taking part: ", Attendance.listed(declining)))
+        .filter(line -> !line.getValue().isEmpty())
+        .map(line -> line.getKey() + line.getValue());
+  }
+
+  static Stream<String> notes(PlanView plan) {
+    return Stream.concat(
+        plan.notes().stream(),
+        Stream.concat(plan.costs().stream(), plan.warnings().stream())
+            .map(text -> BestRound.WARNING + text));
+  }
+
+  static Optional<String> advice(PlanView plan) {
+    return Optional.ofNullable(plan.alternative())
+        .map(
+            other ->
+                "The job keeps its method if it states `sites: [%s]`."
+                    .formatted(
+                        String.join(
+                            ", ",
+                            plan.checks().keySet().stream()
+                                .filter(site -> !other.without().contains(site))
+                                .toList())));
+  }
+
+  static Optional<String> outcome(PlanView plan) {
+    return switch (plan.outcome()) {
+      case RUN -> Optional.empty();
+      case WAIT -> Optional.of("The job has to wait for sites that are away or have not decided.");
+      case REFUSE ->
+          Optional.of(
+              "With these sites, the job cannot reach its quorum of " + plan.quorum() + ".");
+    };
+  }
+
+  /**
+   * Returns the job that the lead chooses. A script may have a terminal too, so silence goes on.
+   */
+  static Submission choose(
+      PlanView plan, Submission job, BufferedReader in, PrintWriter out, Duration patience) {
+    PlanView.Alternative other = plan.alternative();
+    if (other != null) {
+      out.println(
+          "  w  go on without " + Attendance.names(other.without()) + ", and keep the method");
+    }
+    out.println(
+        "  f  take the weaker method (the default after " + patience.toSeconds() + " seconds)");
+    out.println("  q  submit nothing");
+    while (true) {
+      out.print("Your choice: ");
+      out.flush();
+      String answer = lineWithin(patience, in).orElse("f").strip();
+      out.println();
+      if (answer.equalsIgnoreCase("q")) {
+        throw UserErrorException.refused("nothing was submitted");
+      } else if (answer.equalsIgnoreCase("f")) {
+        return job;
+      } else if (answer.equalsIgnoreCase("w") && other != null) {
+        return Submission.read(other.body().getBytes(StandardCharsets.UTF_8), "the job");
+      }
+    }
+  }
+
+  /** A read that blocks would stop a command in the background. */
+  private static Optional<String> lineWithin(Duration patience, BufferedReader in) {
+    long end = System.nanoTime() + patience.toNanos();
+    try {
+      while (!in.ready() && System.nanoTime() - end < 0) {
+        Thread.sleep(50);
+      }
+      return in.ready() ? Optional.ofNullable(in.readLine()) : Optional.empty();
+    } catch (IOException e) {
+      return Optional.empty();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return Optional.of("q");
+    }
+  }
+}

@@ -1,0 +1,122 @@
+package io.tributary.client.internal.task;
+
+import io.tributary.client.SitePolicy;
+import io.tributary.client.SiteTraining;
+import io.tributary.client.data.SiteData;
+import io.tributary.client.internal.analysis.ReleaseGate;
+import io.tributary.client.internal.consent.PolicyChecks;
+import io.tributary.client.internal.consent.SiteConsent;
+import io.tributary.client.internal.storage.MemoryStorage;
+import io.tributary.client.internal.task.DataChecks.Checked;
+import io.tributary.client.train.ModelTrainer;
+import io.tributary.client.train.TaskRefusedException;
+import io.tributary.client.train.internal.data.Dataset;
+import io.tributary.client.train.internal.data.Datasets;
+import io.tributary.common.base.BalancedRounds;
+import io.tributary.common.base.FittedRounds;
+import io.tributary.common.base.TunedDefaults;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.tls.SiteName;
+import io.tributary.common.wire.ClientMessages;
+import io.tributary.common.wire.SiteCheck;
+import io.tributary.common.wire.v1.CheckAnswer;
+import io.tributary.common.wire.v1.Obstacle;
+import io.tributary.common.wire.v1.Permission;
+import io.tributary.common.wire.v1.Verdict;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** Tells a planner what a real or a simulated site makes of one job. */
+public record CheckAnswers(JobSpec job, SitePolicy policy, Supplier<Optional<SiteData>> data) {
+
+  /** Returns the answer of a new site with this policy, whose steward approves. */
+  public static CheckAnswer simulated(
+      SiteName site, JobSpec job, SitePolicy policy, SiteData data) {
+    ModelTrainer trainer =
+        new ModelTrainer(null, data)
+            .acceptingOneClass(policy.oneClass())
+            .withLeastCell(policy.leastCell());
+    SiteTraining training = SiteTraining.AS_THE_JOB_SAYS;
+    Checked checked =
+        job.protectsRecords()
+            ? DataChecks.checkedPrivately(
+                null, 0, job, policy, training, trainer, new MemoryStorage(null).account(site))
+            : DataChecks.checkedPlainly(null, job, policy, training, trainer, ReleaseGate.NONE);
+    return new CheckAnswers(
+            job,
+            policy,
+            () ->
+                Optional.of(data)
+                    .filter(
+                        any ->
+                            !job.protectsRecords()
+                                && PolicyChecks.objectionToModel(policy, job).isEmpty()))
+        .of(checked)
+        .build();
+  }
+
+  CheckAnswer.Builder of(Checked checked) {
+    return answer(
+        checked.check(), checked.obstacle(ofPolicy()), PolicyChecks.givesStatistics(policy));
+  }
+
+  /**
+   * Before a steward has approved, the size and the kind of texts leave only if the policy says so.
+   */
+  CheckAnswer.Builder of(SiteConsent.Answer objection) {
+    Verdict verdict = objection.verdict();
+    CheckAnswer.Builder answer =
+        answer(
+            new SiteCheck(null, objection.reason()),
+            verdict == Verdict.VERDICT_REFUSES ? ofPolicy() : Obstacle.OBSTACLE_PASSING,
+            verdict == Verdict.VERDICT_RESTS
+                ? PolicyChecks.givesStatistics(policy)
+                : Boolean.TRUE.equals(policy.statistics()));
+    return verdict == Verdict.VERDICT_WAITS
+        ? answer.setLacking(Permission.PERMISSION_OF_STEWARD)
+        : answer;
+  }
+
+  private Obstacle ofPolicy() {
+    return PolicyChecks.exceedsALimit(policy, job)
+        ? Obstacle.OBSTACLE_LIMIT
+        : Obstacle.OBSTACLE_OTHER;
+  }
+
+  private CheckAnswer.Builder answer(SiteCheck check, Obstacle obstacle, boolean describes) {
+    CheckAnswer.Builder answer =
+        ClientMessages.checked(0, check, obstacle).getCheckAnswer().toBuilder();
+    boolean accepts = check.refusal() == null;
+    if (!accepts) {
+      answer.setLacking(
+          PolicyChecks.lacksModel(policy, job)
+              ? Permission.PERMISSION_FOR_MODEL
+              : Permission.PERMISSION_NONE);
+    } else if (describes && !job.masksUpdates() && job.data().features() != null) {
+      data.get()
+          .flatMap(own -> DataFindings.coarseRows(job, own, policy.leastCell()))
+          .ifPresent(rows -> answer.addAllMergedColumns(rows.widelyMerged()));
+    }
+    if (describes
+        && (accepts || obstacle != Obstacle.OBSTACLE_OTHER)
+        && TunedDefaults.followsData(job)) {
+      data.get().ifPresent(own -> answer.mergeFrom(sizeAndProse(job, own)));
+    }
+    return answer;
+  }
+
+  /** Returns what decides a job's rounds. That is the whole answer of a site without a policy. */
+  public static CheckAnswer sizeAndProse(JobSpec job, SiteData data) {
+    CheckAnswer.Builder answer = CheckAnswer.newBuilder();
+    try {
+      Dataset own = Datasets.atSite(job, data, true);
+      answer.setRoughExamples(FittedRounds.rounded(own.roughExamples()));
+      if (BalancedRounds.areIn(job)) {
+        answer.setProse(own.isProse());
+      }
+    } catch (TaskRefusedException toldElsewhere) {
+      // The check or the first task gives the reason.
+    }
+    return answer.build();
+  }
+}

@@ -1,0 +1,169 @@
+package io.tributary.common.history;
+
+import com.fasterxml.jackson.annotation.JsonEnumDefaultValue;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import io.tributary.common.config.Checks;
+import io.tributary.common.config.OneLine;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A way in which its sites have shaped a job.
+ *
+ * @param count of the sites that it is about
+ * @param sites their names; empty where those are withheld
+ * @param keys of the job that have changed, or the columns that are merged
+ * @param reason in a site's own words
+ */
+@JsonInclude(JsonInclude.Include.NON_NULL)
+public record PlanNote(
+    Kind kind,
+    int count,
+    List<String> sites,
+    List<String> keys,
+    @Nullable String reason,
+    @Nullable Cost cost) {
+  private static final int MAX_NAMED = 10;
+
+  public enum Kind {
+    @JsonProperty("left-out")
+    LEFT_OUT,
+    @JsonProperty("small-sites-left-out")
+    SMALL_SITES_LEFT_OUT,
+    @JsonProperty("merged")
+    MERGED,
+    @JsonProperty("prose")
+    PROSE,
+    @JsonProperty("fallback-for-release")
+    FALLBACK_FOR_RELEASE,
+    @JsonProperty("fallback-for-policy")
+    FALLBACK_FOR_POLICY,
+    @JsonProperty("fallback-for-approval")
+    FALLBACK_FOR_APPROVAL,
+    @JsonProperty("fallback-for-small-sites")
+    FALLBACK_FOR_SMALL_SITES,
+    /** Another release wrote it, and only its reason can be shown. */
+    @JsonEnumDefaultValue
+    @JsonProperty("other")
+    OTHER
+  }
+
+  /** What a fallback gives up. */
+  public enum Cost {
+    @JsonProperty("classes")
+    CLASSES("The model may lose the classes that have no records in this job."),
+    @JsonProperty("epsilon")
+    EPSILON("The same epsilon is spent on a weaker method."),
+    @JsonEnumDefaultValue
+    @JsonProperty("accuracy")
+    ACCURACY("The model may be much less accurate.");
+
+    private final String text;
+
+    Cost(String text) {
+      this.text = text;
+    }
+  }
+
+  public PlanNote {
+    Checks.required("kind", kind);
+    sites = List.copyOf(sites);
+    keys = List.copyOf(keys);
+  }
+
+  public static PlanNote of(
+      Kind kind,
+      List<String> sites,
+      List<String> keys,
+      @Nullable String reason,
+      @Nullable Cost cost) {
+    return new PlanNote(kind, sites.size(), sites, keys, reason, cost);
+  }
+
+  /** Whether it is a warning, and does not only inform. */
+  public boolean warns() {
+    return kind != Kind.PROSE && kind != Kind.MERGED;
+  }
+
+  /**
+   * Returns what still holds, since a site that was left out at the start may have joined later.
+   */
+  public Optional<PlanNote> after(Set<String> contributors) {
+    if (kind != Kind.LEFT_OUT && kind != Kind.SMALL_SITES_LEFT_OUT) {
+      return Optional.of(this);
+    }
+    List<String> absent = sites.stream().filter(site -> !contributors.contains(site)).toList();
+    return absent.isEmpty() ? Optional.empty() : Optional.of(of(kind, absent, keys, reason, cost));
+  }
+
+  /** A site's own words may show who it is. */
+  PlanNote withoutSiteNames() {
+    return new PlanNote(kind, count, List.of(), keys, null, cost);
+  }
+
+  /** Describes it for whoever runs the job. */
+  public String text() {
+    String who = sites.isEmpty() ? counted() : listed(sites);
+    String why = reason == null ? "" : ": " + reason.replaceFirst("\\.$", "");
+    String earlier = "The job takes earlier defaults for " + listed(keys) + ", because ";
+    String text =
+        switch (kind) {
+          case LEFT_OUT -> "The job goes on without " + who + why + ".";
+          case SMALL_SITES_LEFT_OUT ->
+              "The job goes on without sites that have too few rows of a class for exact sums (policy.least-cell): %s. Leaving sites out by their outcomes can bias the predictions."
+                  .formatted(who);
+          case MERGED ->
+              "To hide small groups (policy.least-cell), rare values of %s are merged with commoner ones or left out at %s. So the model differs from that of the pooled rows."
+                  .formatted(listed(keys), who);
+          case PROSE ->
+              "The job makes a few long rounds in place of balanced ones, because the texts are prose at every site that tells. If answers must be exact, state rounds: 20.";
+          case FALLBACK_FOR_RELEASE ->
+              earlier
+                  + "of an older release at %s. For today's defaults, upgrade there, or name only the other sites under `sites`."
+                      .formatted(who);
+          case FALLBACK_FOR_POLICY ->
+              earlier + "a site's policy declines newer ones, at " + who + why + ".";
+          case FALLBACK_FOR_APPROVAL ->
+              earlier + "a steward has approved only those, at " + who + ".";
+          case FALLBACK_FOR_SMALL_SITES ->
+              "The job trains its model in place of solving it, because it needs sites with too few rows of a class for exact sums: %s. To solve it without them, name only the others under `sites`."
+                  .formatted(who);
+          case OTHER ->
+              Objects.requireNonNullElse(reason, "The job's plan has a note of another release.");
+        };
+    return OneLine.of(cost == null ? text : text + " " + cost.text, Integer.MAX_VALUE);
+  }
+
+  /** Says what it means for the model's answers, in words that follow the job's name. */
+  Optional<String> caveat() {
+    return switch (kind) {
+      case SMALL_SITES_LEFT_OUT ->
+          Optional.of(
+              "left out %s with too few rows of a class, so the predictions may be biased."
+                  .formatted(counted()));
+      case MERGED ->
+          Optional.of(
+              "could not use rare values of %s at %s, so answers for such values are less reliable."
+                  .formatted(listed(keys), counted()));
+      default ->
+          Optional.ofNullable(cost)
+              .map(
+                  lost ->
+                      "fell back to an earlier method for %s. %s".formatted(counted(), lost.text));
+    };
+  }
+
+  private String counted() {
+    return count + (count == 1 ? " site" : " sites");
+  }
+
+  private static String listed(List<String> names) {
+    return names.stream().limit(MAX_NAMED).collect(Collectors.joining(", "))
+        + (names.size() > MAX_NAMED ? " and " + (names.size() - MAX_NAMED) + " more" : "");
+  }
+}

@@ -1,0 +1,61 @@
+package io.tributary.coordinator.internal.planning;
+
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.function.BiPredicate;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** What the sites say to one job. */
+public record Answers(SortedMap<String, SiteAnswer> bySite) {
+  static final Answers NONE = new Answers(Collections.emptySortedMap());
+
+  public List<String> sites(Predicate<Willingness> wanted) {
+    return bySite.entrySet().stream()
+        .filter(site -> wanted.test(site.getValue().willingness()))
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  int willing() {
+    return sites(Willingness::mayAccept).size();
+  }
+
+  boolean has(Willingness answer) {
+    return !sites(answer::equals).isEmpty();
+  }
+
+  /** Returns the sites whose answers to this job and to another pass a test. */
+  List<String> changing(Answers other, BiPredicate<Willingness, Willingness> wanted) {
+    return bySite.entrySet().stream()
+        .filter(
+            site ->
+                wanted.test(
+                    site.getValue().willingness(),
+                    other.bySite.getOrDefault(site.getKey(), site.getValue()).willingness()))
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  /** Whether every site is at least as willing to take another job. */
+  boolean holdFor(Answers other) {
+    return changing(
+            other,
+            (was, is) ->
+                was == Willingness.ACCEPTS ? is != was : was.mayAccept() && !is.mayAccept())
+        .isEmpty();
+  }
+
+  long largestSite() {
+    return bySite.values().stream().mapToLong(SiteAnswer::roughExamples).max().orElse(0);
+  }
+
+  boolean haveOnlyProse() {
+    return bySite.values().stream()
+        .flatMap(answer -> Stream.ofNullable(answer.prose()))
+        .reduce(Boolean::logicalAnd)
+        .orElse(false);
+  }
+}

@@ -1,0 +1,69 @@
+package io.tributary.coordinator.internal.planning;
+
+import io.tributary.common.base.Submission;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.RoundRules;
+import io.tributary.common.job.internal.keys.JobKeys;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * Finds the cohort and the quorum of a job that states no cohort.
+ *
+ * <p>The cohort has room for every site, so that any which accepts later takes part. The quorum is
+ * a majority of the sites that can take the job now. Sites hold the job to its quorum, and stewards
+ * approve its exact text, so both are fixed before the job is announced.
+ */
+record OpenCohort(Submission submission, int connected, int away) {
+  /** With fewer sites than this, the absent ones count too. */
+  static final int MIN_PRESENT = 2;
+
+  /** Returns the job for the case that every connected site accepts it. */
+  JobSpec draft(JobSpec job) {
+    return submission.takesAllSites() ? fitted(job, connected) : job;
+  }
+
+  /** Returns the job as it is to run. */
+  JobSpec settle(JobSpec submitted, Function<JobSpec, Answers> ask) {
+    JobSpec draft = draft(submitted);
+    // A site may pin the digest of the submitted text, or of the one for just the connected sites,
+    // which releases up to d3dfaffe made of the same file.
+    JobSpec released =
+        connected < MIN_PRESENT
+            ? submitted
+            : new OpenCohort(submission, connected, 0).draft(submitted);
+    List<JobSpec> others =
+        Stream.of(submitted, released).distinct().filter(job -> !job.equals(draft)).toList();
+    if (!submission.takesAllSites()
+        || (others.isEmpty() && !submission.openKeys().contains(Submission.QUORUM))) {
+      return draft;
+    }
+    Answers answers = ask.apply(draft);
+    int willing = answers.willing();
+    for (JobSpec other : others) {
+      if (willing < answers.bySite().size()
+          && ask.apply(other).willing() >= Math.max(willing + 1, other.round().quorum())) {
+        return other;
+      }
+    }
+    JobSpec lower = fitted(draft, willing);
+    if (willing + away == 0 || lower.round().quorum() >= draft.round().quorum()) {
+      return draft;
+    }
+    // A site's policy may demand the higher quorum, or its steward has approved that text.
+    int highest = Math.max(lower.round().quorum(), Math.min(willing, draft.round().quorum()));
+    return answers.holdFor(ask.apply(lower))
+        ? lower
+        : submission.withCohort(draft, draft.round().cohort(), highest);
+  }
+
+  private JobSpec fitted(JobSpec job, int present) {
+    int min = submission.minSites();
+    int cohort = Math.max(min, Math.min(RoundRules.MAX_COHORT, connected + away));
+    int counted = present >= MIN_PRESENT ? present : present + away;
+    int quorum =
+        submission.openKeys().contains(Submission.QUORUM) ? JobKeys.majority(counted, min) : min;
+    return submission.withCohort(job, cohort, Math.min(cohort, quorum));
+  }
+}

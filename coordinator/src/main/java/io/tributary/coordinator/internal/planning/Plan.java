@@ -1,0 +1,59 @@
+package io.tributary.coordinator.internal.planning;
+
+import io.tributary.common.base.JobMethod;
+import io.tributary.common.base.Submission;
+import io.tributary.common.history.PlanNote;
+import io.tributary.common.job.JobSpec;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/** What is to happen with a job that has not begun. */
+public sealed interface Plan {
+
+  /**
+   * The planner needs the answers of connected sites to a job.
+   *
+   * @param only the sites to ask; empty for all
+   */
+  record Ask(JobSpec job, Set<String> only) implements Plan {}
+
+  /**
+   * The job waits for sites that may change it, until they come or a clock runs out.
+   *
+   * @param sites empty if it waits for sites that are not known yet
+   * @param running the clocks that run now
+   * @param millis the length of each clock that can end the wait
+   */
+  record Wait(
+      List<Facts.Site> sites, Set<StartWait.Clock> running, Map<StartWait.Clock, Long> millis)
+      implements Plan {}
+
+  /** The job's keys are final. */
+  sealed interface Decided extends Plan {
+    Outline outline();
+  }
+
+  record Run(Outline outline) implements Decided {}
+
+  /** Too few sites are left for the job's quorum. */
+  record Refuse(Outline outline) implements Decided {}
+
+  /**
+   * A job as it would run, and with whom.
+   *
+   * @param answers none if nothing depended on them
+   * @param alternative the same job for fewer sites, with which it needs no costly fallback
+   */
+  record Outline(
+      JobSpec job,
+      Answers answers,
+      List<Facts.Site> away,
+      List<PlanNote> notes,
+      Optional<Submission> alternative) {
+    public JobMethod.Kind method() {
+      return JobMethod.kind(job);
+    }
+  }
+}

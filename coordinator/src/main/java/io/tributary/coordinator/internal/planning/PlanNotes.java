@@ -1,0 +1,126 @@
+package io.tributary.coordinator.internal.planning;
+
+import io.tributary.common.base.JobMethod;
+import io.tributary.common.base.Submission;
+import io.tributary.common.history.PlanNote;
+import io.tributary.common.history.PlanNote.Kind;
+import io.tributary.common.job.JobSpec;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Collects the notes of one plan. */
+final class PlanNotes {
+  private final List<PlanNote> notes = new ArrayList<>();
+
+  List<PlanNote> all() {
+    return List.copyOf(notes);
+  }
+
+  /** Returns the sites for which the job takes a weaker method. */
+  Set<String> costlySites() {
+    return notes.stream()
+        .filter(note -> note.cost() != null)
+        .flatMap(note -> note.sites().stream())
+        .collect(Collectors.toSet());
+  }
+
+  void prose() {
+    notes.add(PlanNote.of(Kind.PROSE, List.of(), List.of(), null, null));
+  }
+
+  /** Each older release gets its own note, since only some of them cost anything. */
+  void olderSites(Submission job, List<Facts.Site> sites) {
+    List<JobSpec> choices = job.choices();
+    sites.stream()
+        .collect(
+            Collectors.groupingBy(
+                site -> site.firstKnown(choices),
+                TreeMap::new,
+                Collectors.mapping(Facts.Site::name, Collectors.toList())))
+        .tailMap(1)
+        .forEach(
+            (known, names) ->
+                fallback(Kind.FALLBACK_FOR_RELEASE, names, null, job.job(), choices.get(known)));
+  }
+
+  /** Names the sites that a fallback has won. */
+  void objections(JobSpec wanted, JobSpec chosen, Answers before, Answers after) {
+    if (wanted.equals(chosen)) {
+      return;
+    }
+    Map<Kind, List<String>> won = new EnumMap<>(Kind.class);
+    for (String site : before.changing(after, (was, is) -> was != is && is.mayAccept())) {
+      Kind kind =
+          switch (Objects.requireNonNull(before.bySite().get(site)).willingness()) {
+            case TOO_SMALL -> Kind.FALLBACK_FOR_SMALL_SITES;
+            case OVER_LIMIT, OTHER_MODEL -> Kind.FALLBACK_FOR_POLICY;
+            case UNAPPROVED -> Kind.FALLBACK_FOR_APPROVAL;
+            case ACCEPTS, SILENT, UNDECIDED, DECLINES -> null;
+          };
+      if (kind != null) {
+        won.computeIfAbsent(kind, any -> new ArrayList<>()).add(site);
+      }
+    }
+    won.forEach(
+        (kind, sites) ->
+            fallback(
+                kind,
+                sites,
+                Objects.requireNonNull(before.bySite().get(sites.get(0))).check().refusal(),
+                wanted,
+                chosen));
+  }
+
+  private void fallback(
+      Kind kind, List<String> sites, @Nullable String reason, JobSpec wanted, JobSpec taken) {
+    notes.add(
+        PlanNote.of(
+            kind,
+            sites,
+            new Submission(wanted, List.of()).changedKeys(taken),
+            reason,
+            JobMethod.cost(wanted, taken)));
+  }
+
+  /** Notes who does not take part, and what the others merge. */
+  void attendance(Answers answers, List<Facts.Site> away) {
+    SortedMap<String, String> reasons = new TreeMap<>();
+    List<String> small = answers.sites(Willingness.TOO_SMALL::equals);
+    List<String> merging = new ArrayList<>();
+    SortedSet<String> columns = new TreeSet<>();
+    answers
+        .bySite()
+        .forEach(
+            (site, answer) -> {
+              if (!answer.willingness().mayAccept()) {
+                reasons.put(site, answer.check().refusal());
+              } else if (!answer.merged().isEmpty()) {
+                merging.add(site);
+                columns.addAll(answer.merged());
+              }
+            });
+    away.forEach(site -> reasons.put(site.name(), site.whyAway()));
+    small.forEach(reasons::remove);
+    if (!small.isEmpty()) {
+      notes.add(PlanNote.of(Kind.SMALL_SITES_LEFT_OUT, small, List.of(), null, null));
+    }
+    reasons.keySet().stream()
+        .collect(Collectors.groupingBy(reasons::get, LinkedHashMap::new, Collectors.toList()))
+        .forEach(
+            (why, sites) -> notes.add(PlanNote.of(Kind.LEFT_OUT, sites, List.of(), why, null)));
+    if (!merging.isEmpty()) {
+      notes.add(PlanNote.of(Kind.MERGED, merging, List.copyOf(columns), null, null));
+    }
+  }
+}

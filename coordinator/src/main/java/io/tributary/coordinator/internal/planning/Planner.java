@@ -1,0 +1,254 @@
+package io.tributary.coordinator.internal.planning;
+
+import io.tributary.common.base.FittedRounds;
+import io.tributary.common.base.Submission;
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.keys.JobKeys;
+import io.tributary.common.older.EarlierDefaults;
+import io.tributary.common.older.StatedTimes;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * Plans a job for the coordinator, {@code job check}, the page and a simulation. It is a pure
+ * function: whoever gets a {@link Plan.Ask} adds the answers to the facts, and calls it again.
+ *
+ * <pre>
+ *   wait for sites ─► prose ─► rounds ─► releases ─► cohort ─► policies ─► approvals ─► run or refuse
+ * </pre>
+ */
+public final class Planner {
+  private final Facts facts;
+
+  /** Ends a pass at its first open question, so that the rules can be written as plain calls. */
+  private static final class Unanswered extends RuntimeException {
+    final transient Plan.Ask question;
+
+    Unanswered(Plan.Ask question) {
+      super(null, null, false, false);
+      this.question = question;
+    }
+  }
+
+  private Planner(Facts facts) {
+    this.facts = facts;
+  }
+
+  public static Plan plan(Submission job, Facts facts) {
+    try {
+      return facts
+          .clocks()
+          .filter(any -> mayChange(job))
+          .flatMap(clocks -> clocks.of(job, facts))
+          .orElseGet(() -> new Planner(facts).decide(job));
+    } catch (Unanswered e) {
+      return e.question;
+    }
+  }
+
+  /** Plans for sites that are all here, and answer at once. */
+  public static Plan.Decided planNow(
+      Submission job, Collection<String> sites, Function<JobSpec, Answers> ask) {
+    Facts facts =
+        new Facts(
+            Facts.Purpose.SIMULATION,
+            sites.stream().map(Facts.Site::connected).toList(),
+            new HashMap<>(),
+            Optional.empty());
+    Plan plan = plan(job, facts);
+    for (; plan instanceof Plan.Ask question; plan = plan(job, facts)) {
+      facts.answers().put(question, ask.apply(question.job()));
+    }
+    return (Plan.Decided) plan;
+  }
+
+  /** Whether its sites can change any of a job's keys. */
+  public static boolean mayChange(Submission job) {
+    return !job.fallbacks().isEmpty() || job.takesAllSites() || job.hasOpenRounds();
+  }
+
+  /** Returns the job that would run if all connected sites accepted it. */
+  public static JobSpec draft(Submission job, Facts facts) {
+    Planner planner = new Planner(facts);
+    return planner.cohort(job).draft(planner.knownToAll(job).get(0));
+  }
+
+  private Plan.Decided decide(Submission submitted) {
+    Submission job = submitted;
+    PlanNotes notes = new PlanNotes();
+    JobSpec found = draft(job, facts);
+    Answers objections = Answers.NONE;
+    if (Submission.hasDefaults(job.job())) {
+      Optional<Submission> prose =
+          job.forProse()
+              .filter(
+                  other ->
+                      askDraft(submitted).haveOnlyProse()
+                          && askDraft(submitted).holdFor(askDraft(other)));
+      prose.ifPresent(any -> notes.prose());
+      job = prose.orElse(job);
+      Submission sized = withFittedRounds(job);
+      List<JobSpec> choices = knownToAll(sized);
+      found = mostAllowed(sized, choices);
+      if (choices.size() > 1) {
+        objections = ask(cohort(sized).settle(choices.get(0), this::ask));
+      }
+    }
+    Submission settled = job.settledAs(found.round()).withRoundsOf(found);
+    List<JobSpec> known = knownToAll(settled);
+    JobSpec chosen = known.contains(found) ? found : known.get(0);
+    // The notes need the answers to tell what sites merge, and whom a fallback has won.
+    boolean asks =
+        facts.purpose() != Facts.Purpose.START
+            || Exchanges.sumTableExactly(chosen)
+            || !chosen.equals(known.get(0));
+    Answers answers =
+        asks
+            ? ask(chosen)
+            : facts.answers().getOrDefault(new Plan.Ask(chosen, Set.of()), Answers.NONE);
+    notes.olderSites(settled, facts.sites());
+    notes.objections(known.get(0), chosen, objections, answers);
+    notes.attendance(answers, facts.away());
+    Plan.Outline outline =
+        new Plan.Outline(
+            chosen,
+            answers,
+            facts.away(),
+            notes.all(),
+            facts.purpose() == Facts.Purpose.PREVIEW
+                ? without(notes.costlySites(), submitted, answers)
+                : Optional.empty());
+    int declining =
+        (int)
+            facts.sites().stream()
+                .filter(site -> !site.isAway())
+                .flatMap(site -> Stream.ofNullable(answers.bySite().get(site.name())))
+                .filter(answer -> !answer.willingness().mayAccept())
+                .count();
+    return facts.sites().size() - declining < chosen.round().quorum()
+        ? new Plan.Refuse(outline)
+        : new Plan.Run(outline);
+  }
+
+  /** Fits open rounds to the largest site, unless a site accepts only the job as it is. */
+  private Submission withFittedRounds(Submission job) {
+    if (!job.hasOpenRounds()) {
+      return job;
+    }
+    Answers before = askDraft(job);
+    Submission sized = job.withRoundsOf(FittedRounds.of(draft(job, facts), before.largestSite()));
+    Answers after = askDraft(sized);
+    return before.holdFor(after) && !after.has(Willingness.OVER_LIMIT) ? sized : job;
+  }
+
+  /** Returns the first job that all sites' releases can run, and the fallbacks after it. */
+  private List<JobSpec> knownToAll(Submission job) {
+    List<JobSpec> choices = job.choices();
+    return choices.subList(
+        facts.sites().stream().mapToInt(site -> site.firstKnown(choices)).max().orElse(0),
+        choices.size());
+  }
+
+  /** Returns the first choice, unless a policy declines it and more sites accept a later one. */
+  private JobSpec mostAllowed(Submission job, List<JobSpec> choices) {
+    JobSpec first = cohort(job).settle(choices.get(0), this::ask);
+    List<JobSpec> fallbacks = choices.subList(1, choices.size());
+    if (fallbacks.isEmpty()) {
+      return first;
+    }
+    Answers answers = ask(first);
+    // Training in place of solving costs more than a few small sites add.
+    int needed =
+        job.takesAllSites()
+            ? JobKeys.majority(answers.bySite().size(), job.minSites())
+            : first.round().quorum();
+    if (!answers.has(Willingness.OVER_LIMIT)
+        && !(answers.has(Willingness.TOO_SMALL) && answers.willing() < needed)) {
+      return fallbacks.stream()
+          .map(cohort(job)::draft)
+          .filter(other -> isAgreed(other, answers))
+          .findFirst()
+          .orElse(first);
+    }
+    JobSpec later = mostAllowed(job, fallbacks);
+    Answers again = ask(later);
+    // Passing another refusal, such as that of a repeated sum, is no reason to change the job.
+    boolean liftsALimit =
+        !answers
+            .changing(
+                again,
+                (was, is) -> !was.mayAccept() && was != Willingness.DECLINES && is.mayAccept())
+            .isEmpty();
+    return again.willing() > answers.willing() && liftsALimit ? later : first;
+  }
+
+  /**
+   * Whether a steward has approved a fallback, or a policy lists its model, and it loses no site.
+   * The other sites are asked last, because they read their data for each answer.
+   */
+  private boolean isAgreed(JobSpec fallback, Answers answers) {
+    Set<Willingness> open = Set.of(Willingness.UNAPPROVED, Willingness.OTHER_MODEL);
+    Set<String> doubtful = Set.copyOf(answers.sites(open::contains));
+    return !doubtful.isEmpty()
+        && !answers
+            .changing(
+                answered(new Plan.Ask(fallback, doubtful)),
+                (was, is) ->
+                    open.contains(was)
+                        && is != was
+                        && (is == Willingness.ACCEPTS || is == Willingness.UNAPPROVED))
+            .isEmpty()
+        && answers.holdFor(ask(fallback));
+  }
+
+  /**
+   * Returns the job for the other willing sites, if they would run it without a costly fallback.
+   */
+  private Optional<Submission> without(Set<String> costly, Submission job, Answers answers) {
+    List<String> others =
+        answers.sites(Willingness::mayAccept).stream()
+            .filter(site -> !costly.contains(site))
+            .toList();
+    if (costly.isEmpty() || others.isEmpty()) {
+      return Optional.empty();
+    }
+    Facts fewer =
+        new Facts(
+            facts.purpose(),
+            facts.sites().stream().filter(site -> others.contains(site.name())).toList(),
+            facts.answers(),
+            Optional.empty());
+    return EarlierDefaults.forSites(job, others)
+        .flatMap(
+            named -> {
+              Plan.Decided plan = new Planner(fewer).decide(named.mapped(StatedTimes::unmarked));
+              return plan instanceof Plan.Run
+                      && plan.outline().notes().stream().allMatch(note -> note.cost() == null)
+                  ? Optional.of(named)
+                  : plan.outline().alternative();
+            });
+  }
+
+  private OpenCohort cohort(Submission job) {
+    return new OpenCohort(job, facts.connected(), facts.away().size());
+  }
+
+  private Answers askDraft(Submission job) {
+    return ask(draft(job, facts));
+  }
+
+  private Answers ask(JobSpec job) {
+    return answered(new Plan.Ask(job, Set.of()));
+  }
+
+  private Answers answered(Plan.Ask question) {
+    return Optional.ofNullable(facts.answers().get(question))
+        .orElseThrow(() -> new Unanswered(question));
+  }
+}

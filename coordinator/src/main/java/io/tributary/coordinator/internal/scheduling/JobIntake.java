@@ -1,0 +1,171 @@
+package io.tributary.coordinator.internal.scheduling;
+
+import static io.tributary.common.config.UserErrorException.refused;
+
+import com.google.protobuf.ByteString;
+import io.tributary.common.algorithm.Custom;
+import io.tributary.common.base.Submission;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.TaskJobs;
+import io.tributary.common.job.internal.ValidationJob;
+import io.tributary.common.older.EarlierDefaults;
+import io.tributary.common.older.KnownFallbacks;
+import io.tributary.common.older.StatedTimes;
+import io.tributary.common.program.AnalysisProgram;
+import io.tributary.common.receipts.Pseudonyms;
+import io.tributary.common.wire.WireLimits;
+import io.tributary.coordinator.CoordinatorCore;
+import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.internal.views.ExternalValidation;
+import io.tributary.coordinator.internal.views.JobHistories;
+import io.tributary.coordinator.internal.views.JobViews;
+import io.tributary.coordinator.ledger.JobRow;
+import io.tributary.coordinator.ledger.JobState;
+import io.tributary.coordinator.ledger.Ledger;
+import io.tributary.coordinator.store.ImportedModels;
+import io.tributary.coordinator.store.StoredFallbacks;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+
+/** Checks submitted jobs, and writes them into the queue. Confined to the owner's thread. */
+record JobIntake(
+    Path home,
+    Ledger ledger,
+    WireLimits limits,
+    CoordinatorCore.Options options,
+    CoordinatorCore.Ports ports,
+    Membership membership,
+    Function<JobRow, String> described) {
+
+  /** Adds the fallbacks of a job that was read in this process; on any thread. */
+  Submission submissionOf(JobSpec job) {
+    return membership.isDeployed() ? KnownFallbacks.of(job) : new Submission(job, List.of());
+  }
+
+  /** Returns a submission as it is stored and planned. A simulation has planned its job already. */
+  Submission completed(Submission sent) {
+    // The plain YAML of a table comes without the fallbacks that a command would add.
+    Submission given =
+        sent.stated()
+            .filter(any -> membership.isDeployed())
+            .filter(
+                any -> sent.job().data().features() != null && sent.withoutStatedKeys().isPlain())
+            .map(stated -> EarlierDefaults.withFallbacks(stated, sent.job()))
+            .orElse(sent)
+            .mapped(StatedTimes::unmarked);
+    if (given.job().analysis() == null) {
+      return given;
+    }
+    JobSpec job = AnalysisProgram.inNewestFormat(given.job());
+    return new Submission(
+        job,
+        AnalysisProgram.forOlderSites(job).stream().filter(any -> membership.isDeployed()).toList(),
+        given.openKeys(),
+        given.stated());
+  }
+
+  void requireFreeName(JobSpec job) {
+    if (ledger.jobNamed(job.name()).isPresent()) {
+      throw nameTaken(job);
+    } else if (job.validationSites() != null) {
+      requireFreeName(ValidationJob.planned(job));
+    }
+  }
+
+  JobRow add(Submission sent, String submitter) {
+    Submission submission = completed(sent);
+    JobSpec job = submission.job();
+    submission.choices().forEach(this::requireRunnable);
+    int queued = ledger.countJobs(Set.of(JobState.QUEUED));
+    if (queued >= options.maxQueuedJobs()) {
+      throw refused(
+          ("%s jobs are waiting and limits.max-queued-jobs is %s: submit it again when some are"
+                  + " done, or stop some")
+              .formatted(queued, options.maxQueuedJobs()));
+    }
+    byte[] pseudonymKey = new byte[Pseudonyms.KEY_BYTES];
+    ports.random().nextBytes(pseudonymKey);
+    JobRow row =
+        new JobRow(
+            "%s.%08x".formatted(job.name(), ports.random().nextInt()),
+            job.name(),
+            job,
+            JobState.QUEUED,
+            "",
+            ByteString.copyFrom(pseudonymKey),
+            ports.clock().instant());
+    new StoredFallbacks(home).keep(row, submission);
+    if (membership.isDeployed()) { // in a simulation, every time is firm
+      new StoredFallbacks(home).keepStatedTimes(row, StatedTimes.of(sent));
+    }
+    new JobHistories(ledger, home).keepStart(row);
+    if (!ledger.addJob(row)) {
+      throw nameTaken(job);
+    }
+    membership.refresh();
+    if (!submitter.isEmpty()) {
+      ledger.keepSubmitter(row.runId(), submitter);
+    }
+    return row;
+  }
+
+  private void requireRunnable(JobSpec job) {
+    if (job.evaluatesOnTest() && ports.test().isEmpty()) {
+      throw UserErrorException.usage(
+          "evaluate.on is test, but a coordinator has no data: leave it out and let the sites keep a validation set, or use `tributary simulate --test FILE`");
+    }
+    if (Custom.isIn(job.aggregation(), job.server()) && ports.foldHook().isEmpty()) {
+      throw UserErrorException.usage(Custom.ONLY_SIMULATED);
+    }
+    ImportedModels.of(home).require(job);
+    JobFit.require(job, limits, options.usableDiskBytes().getAsLong(), ports.remote());
+  }
+
+  private UserErrorException nameTaken(JobSpec job) {
+    return refused(
+        "this home already has a job %s, %s: give the new one another name"
+            .formatted(job.name(), described.apply(ledger.jobNamed(job.name()).orElseThrow())));
+  }
+
+  /** Refuses unless a stored job is this one, and can go on. */
+  void requireSame(JobRow row, Submission given) {
+    Submission settled = given.settledAs(row.spec().round()).withRoundsOf(row.spec());
+    JobSpec job = settled.job();
+    List<JobSpec> fallbacks = settled.fallbacks().stream().map(StatedTimes::unmarked).toList();
+    if (!fallbacks.contains(row.spec())
+        && !Arrays.equals(
+            row.spec().toJson(), TaskJobs.continuing(row.jobJson().toByteArray(), job).toJson())) {
+      throw refused(
+          ("this home already has a job %s that is not the same as this one, %s: give the new one"
+                  + " another name or choose another `home` in the configuration")
+              .formatted(row.name(), described.apply(row)));
+    }
+    if (row.state().isEnded()) {
+      throw refused(
+          ("this very job %1$s was run already, %2$s; `tributary job show %1$s` says where its"
+                  + " model is: to train again, give it another name or choose another `home` in the"
+                  + " configuration")
+              .formatted(row.name(), described.apply(row)));
+    }
+  }
+
+  /** Returns the validation that a completed job still lacks. A simulation runs that by itself. */
+  Optional<JobSpec> validationOf(JobRow row, JobViews views) {
+    JobSpec job = row.spec();
+    if (job.validationSites() == null
+        || row.state() != JobState.COMPLETED
+        || !membership.isDeployed()) {
+      return Optional.empty();
+    }
+    JobView trained = views.of(row);
+    return trained.modelDirectory() == null
+            || ExternalValidation.inLedger(ledger, job, trained).isPresent()
+        ? Optional.empty()
+        : Optional.of(ValidationJob.of(job, trained.modelDigest()));
+  }
+}

@@ -1,0 +1,239 @@
+package io.tributary.coordinator.internal.scheduling;
+
+import com.google.protobuf.ByteString;
+import io.tributary.common.base.Submission;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.JobStudy;
+import io.tributary.common.job.internal.ValidationJob;
+import io.tributary.common.time.Durations;
+import io.tributary.common.tls.SiteName;
+import io.tributary.common.wire.Caller;
+import io.tributary.common.wire.SiteCheck;
+import io.tributary.common.wire.v1.CheckAnswer;
+import io.tributary.common.wire.v1.CheckRequest;
+import io.tributary.common.wire.v1.Envelope;
+import io.tributary.coordinator.internal.planning.Answers;
+import io.tributary.coordinator.internal.planning.Facts;
+import io.tributary.coordinator.internal.planning.Plan;
+import io.tributary.coordinator.internal.planning.Planner;
+import io.tributary.coordinator.internal.planning.SiteAnswer;
+import io.tributary.coordinator.internal.planning.Willingness;
+import io.tributary.coordinator.internal.sites.ConnectedSites;
+import io.tributary.coordinator.internal.sites.SiteVersion;
+import io.tributary.coordinator.internal.sites.SiteVersions;
+import io.tributary.coordinator.job.Timer;
+import io.tributary.coordinator.ledger.JobRow;
+import io.tributary.coordinator.ledger.Ledger;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+
+/** Gathers the {@link Facts} of a plan from the real sites. Confined to the owner's thread. */
+final class SiteSurvey {
+  /** How long sites have to say whether they could take part in a job. */
+  static final long ANSWER_MILLIS = 7_000;
+
+  private static final SiteAnswer SILENCE =
+      new SiteAnswer(
+          Willingness.SILENT,
+          new SiteCheck(
+              null,
+              "no answer within "
+                  + Durations.ofMillis(ANSWER_MILLIS)
+                  + ": it may still be reading its data, ask again"));
+
+  private record Poll(
+      JobSpec job, Set<String> awaited, Answers answers, CompletableFuture<Answers> done) {}
+
+  private final Ledger ledger;
+  private final Membership membership;
+  private final ConnectedSites connected;
+  private final ActiveJobs jobs;
+  private final Timer timer;
+  private final SiteVersions versions;
+  private final Map<Long, Poll> polls = new HashMap<>();
+  private long lastPoll;
+
+  SiteSurvey(Path home, Ledger ledger, ConnectedSites connected, ActiveJobs jobs, Timer timer) {
+    this.ledger = ledger;
+    this.membership = jobs.membership();
+    this.connected = connected;
+    this.jobs = jobs;
+    this.timer = timer;
+    this.versions = new SiteVersions(home);
+  }
+
+  void connected(SiteName site, List<String> capabilities) {
+    if (membership.isDeployed()) {
+      versions.keep(site, capabilities);
+    }
+  }
+
+  /** Returns the sites that could train a job. */
+  List<Facts.Site> sites(Submission submission) {
+    membership.refresh();
+    JobSpec job = submission.job();
+    return (job.namedSites().isEmpty()
+            ? membership.all().stream()
+            : job.namedSites().stream().map(SiteName::new))
+        .filter(site -> !ValidationJob.sites(job).contains(site.value()))
+        .filter(site -> !membership.isEjected(site) && !membership.isStranger(site))
+        .sorted()
+        .map(site -> describe(site, submission.fallbacks()))
+        .toList();
+  }
+
+  private Facts.Site describe(SiteName site, List<JobSpec> fallbacks) {
+    Optional<SiteVersion> version = versions.of(site);
+    Facts.Presence presence =
+        membership.wasSeen(site) ? Facts.Presence.AWAY : Facts.Presence.NEVER_SEEN;
+    if (version.isEmpty() && membership.wasSeen(site) && !fallbacks.isEmpty()) {
+      presence = Facts.Presence.AWAY_SINCE_UPGRADE;
+      version = Optional.of(byEarlierJobs(site, fallbacks.get(fallbacks.size() - 1)));
+    }
+    return new Facts.Site(
+        site.value(),
+        membership.isConnected(site) ? Facts.Presence.CONNECTED : presence,
+        membership.whyAway(site),
+        version);
+  }
+
+  /** Earlier coordinators kept no versions, but a site can still do what it has done. */
+  private SiteVersion byEarlierJobs(SiteName site, JobSpec oldest) {
+    List<JobSpec> done =
+        ledger.jobs().stream()
+            .filter(
+                job ->
+                    job.spec().model().base() != null
+                        && ledger.contributors(job.runId()).contains(site))
+            .map(JobRow::spec)
+            .toList();
+    return new SiteVersion(
+        Caller.CAPABILITIES.stream()
+            .filter(each -> needs(oldest, each) || done.stream().anyMatch(job -> needs(job, each)))
+            .toList());
+  }
+
+  private static boolean needs(JobSpec job, String capability) {
+    return new SiteVersion(
+            Caller.CAPABILITIES.stream().filter(other -> !other.equals(capability)).toList())
+        .objection(job)
+        .isPresent();
+  }
+
+  /** Returns the facts of a job that would start now. */
+  Facts factsNow(Submission job) {
+    return new Facts(Facts.Purpose.PREVIEW, sites(job), new HashMap<>(), Optional.empty());
+  }
+
+  /**
+   * Plans a job that is not submitted. Somebody waits for it, so it ends within two polls' time.
+   */
+  CompletableFuture<Plan.Decided> preview(Submission job, boolean asksStewards) {
+    long end = timer.nowMillis() + 2 * ANSWER_MILLIS;
+    return preview(job, factsNow(job), end)
+        .thenCompose(
+            plan -> {
+              Set<String> unapproved =
+                  Set.copyOf(plan.outline().answers().sites(Willingness.UNAPPROVED::equals));
+              return asksStewards && !unapproved.isEmpty()
+                  ? ask(
+                          new Plan.Ask(plan.outline().job(), unapproved),
+                          /* tentative= */ false,
+                          Set.of(),
+                          end)
+                      .thenApply(any -> plan)
+                  : CompletableFuture.completedFuture(plan);
+            });
+  }
+
+  private CompletableFuture<Plan.Decided> preview(Submission job, Facts facts, long end) {
+    Plan plan = Planner.plan(job, facts);
+    if (!(plan instanceof Plan.Ask question)) {
+      return CompletableFuture.completedFuture((Plan.Decided) plan);
+    }
+    Set<String> silent =
+        facts.answers().values().stream()
+            .flatMap(answers -> answers.sites(Willingness.SILENT::equals).stream())
+            .collect(Collectors.toSet());
+    return ask(question, /* tentative= */ true, silent, end)
+        .thenCompose(
+            answers -> {
+              facts.answers().put(question, answers);
+              return preview(job, facts, end);
+            });
+  }
+
+  /** Asks about a job that may still change, so that no steward sees it. */
+  CompletableFuture<Answers> ask(Plan.Ask question) {
+    return ask(question, /* tentative= */ true, Set.of(), timer.nowMillis() + ANSWER_MILLIS);
+  }
+
+  private CompletableFuture<Answers> ask(
+      Plan.Ask question, boolean tentative, Set<String> silent, long end) {
+    JobSpec job = question.job();
+    long id = ++lastPoll;
+    SortedMap<String, SiteAnswer> answers = new TreeMap<>();
+    Poll poll = new Poll(job, new HashSet<>(), new Answers(answers), new CompletableFuture<>());
+    polls.put(id, poll);
+    for (String site : job.namedSites()) {
+      answers.put(
+          site,
+          SiteAnswer.assumed(
+              membership.isStranger(new SiteName(site)) ? Membership.STRANGER : "not connected"));
+    }
+    Envelope request =
+        Envelope.newBuilder()
+            .setCheckRequest(
+                CheckRequest.newBuilder()
+                    .setId(id)
+                    .setTentative(tentative)
+                    .setJobJson(ByteString.copyFrom(JobStudy.without(job).toJson())))
+            .build();
+    for (SiteName site : connected.names()) {
+      String name = site.value();
+      if (!ValidationJob.trainsAt(job, name)
+          || !(question.only().isEmpty() || question.only().contains(name))) {
+        continue;
+      }
+      SiteVersion version = jobs.version(site);
+      Optional<String> objection = version.objection(job);
+      boolean canAnswer = !version.isFirstRelease() && objection.isEmpty();
+      answers.put(name, canAnswer ? SILENCE : SiteAnswer.assumed(objection.orElse(null)));
+      if (canAnswer && !silent.contains(name)) {
+        poll.awaited().add(name);
+        boolean unusedSent = connected.send(site, request);
+      }
+    }
+    long millis =
+        poll.awaited().isEmpty()
+            ? 0
+            : Math.max(0, Math.min(ANSWER_MILLIS, end - timer.nowMillis()));
+    Runnable unusedCancel =
+        timer.schedule(
+            timer.nowMillis() + millis,
+            () -> {
+              polls.remove(id);
+              poll.done().complete(poll.answers());
+            });
+    return poll.done();
+  }
+
+  void answered(SiteName site, CheckAnswer answer) {
+    Poll poll = polls.get(answer.getId());
+    if (poll != null && poll.awaited().remove(site.value())) {
+      poll.answers().bySite().put(site.value(), SiteAnswer.of(answer, poll.job()));
+      if (poll.awaited().isEmpty()) {
+        poll.done().complete(poll.answers());
+      }
+    }
+  }
+}
