@@ -27,13 +27,13 @@ import io.tributary.common.algorithm.MaskFormat;
 import io.tributary.common.algorithm.UpdateEncoding;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.Statistics;
 import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.masks.Members;
 import io.tributary.common.program.RoundProgram;
+import io.tributary.common.program.Trait;
 import io.tributary.common.tls.Certificates;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.tls.TlsMaterial;
@@ -279,7 +279,7 @@ public record UpdateExplanation(
         "the rows of a table, and this site's own names of columns and values, but for the labels that its steward or its policy sends",
         "the texts, and any part, name or path of them",
         "images, the names of their files, and DICOM tags",
-        Exchanges.areIn(job)
+        Trait.ENCODES_RECORDS.holdsFor(job)
             ? "optimizer state; and gradients, activations and losses, except in the sums above"
             : "gradients, optimizer state, activations and single losses",
         "metrics that the job does not declare",
@@ -413,7 +413,7 @@ public record UpdateExplanation(
         members == null
             ? Math.min(job.round().cohort(), PrivacyRules.MOST_MEMBERS)
             : members.size();
-    int needed = Exchanges.shareNoise(job) ? size : Members.fewestTrusted(size, job);
+    int needed = RoundProgram.of(job).minTrusted(size);
     long known = trusted.stream().filter(name -> members == null || members.contains(name)).count();
     return List.of(
         "secure aggregation: the coordinator learns only the sum of at least %d updates (not reviewed yet)"
@@ -520,7 +520,7 @@ public record UpdateExplanation(
     UpdateEncoding encoding = job.update().encoding();
     int values = job.updateLayout().trainableCount();
     double bytesPerValue = (double) encoding.byteCount(values) / values;
-    boolean updates = !Exchanges.areAllOf(job) && !ValidationJob.isOne(job);
+    boolean updates = !Trait.SINGLE_PASS.holdsFor(job) && !ValidationJob.isOne(job);
     return new UpdateExplanation(
         site.value(),
         job.name(),

@@ -15,6 +15,8 @@ import io.tributary.common.job.internal.PrivateScore;
 import io.tributary.common.privacy.NoisySum;
 import io.tributary.common.privacy.SecretStream;
 import io.tributary.common.program.NoisyHeadProgram;
+import io.tributary.common.program.Payload;
+import io.tributary.common.program.RoundProgram;
 import io.tributary.common.spill.LoopCheckpoint;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
@@ -138,7 +140,7 @@ public final class PrivateSteps {
     checkpoint.delete();
     model.trial(true);
     // An update has zeros in the place of a frozen head.
-    return (Exchanges.areNoisy(job) ? job.updateLayout() : layout)
+    return (RoundProgram.of(job).sends(Payload.NOISY_HEAD_SUMS) ? job.updateLayout() : layout)
         .trainableDelta(start, parameters);
   }
 

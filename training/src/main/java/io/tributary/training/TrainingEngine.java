@@ -6,6 +6,9 @@ import io.tributary.common.head.LastLayer;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.program.Payload;
+import io.tributary.common.program.RoundProgram;
+import io.tributary.common.program.Trait;
 import io.tributary.common.runtime.Derived;
 import io.tributary.common.tensor.Layout;
 import io.tributary.training.backend.BackendKind;
@@ -304,7 +307,7 @@ public final class TrainingEngine implements AutoCloseable {
       return evaluator.evaluation();
     }
     Runnable told = () -> progress.accept(evaluator.targetCount());
-    if (job != null && Exchanges.areIn(job)) {
+    if (job != null && Trait.ENCODES_RECORDS.holdsFor(job)) {
       try (HeadVectors cached = headVectors(parameters);
           ForwardQueue queue = training.forwardQueue()) {
         inBatches(
@@ -380,7 +383,7 @@ public final class TrainingEngine implements AutoCloseable {
   /** The model in use on one text at a time, until the engine's next task. */
   public RecordModel byRecord(float[] base, RecordExamples texts) {
     ClassWeights weights = classWeights(job().local());
-    if (Exchanges.areNoisy(job)) {
+    if (RoundProgram.of(job).sends(Payload.NOISY_HEAD_SUMS)) {
       HeadVectors cached =
           kept(
               "head vectors",

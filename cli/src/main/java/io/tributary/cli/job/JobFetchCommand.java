@@ -3,13 +3,13 @@ package io.tributary.cli.job;
 import io.tributary.cli.options.NewOutput;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.history.Histories;
 import io.tributary.common.history.TrainingJob;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.program.Trait;
 import io.tributary.common.store.Json;
 import io.tributary.coordinator.JobReader;
 import io.tributary.coordinator.JobView;
@@ -85,7 +85,7 @@ final class JobFetchCommand extends JobCommand.OneJob {
     }
     if (job.round() == 0 && spec.rounds() > 0) {
       text.println(
-          Exchanges.areIn(spec) && !hasNoContributor(directory)
+          Trait.EXTRA_STEPS.holdsFor(spec) && !hasNoContributor(directory)
               ? "warning: no round was completed, so only the head has changed, and it may be half solved."
               : "warning: no round was completed, so this job has not trained the model at all.");
       return;

@@ -12,10 +12,12 @@ import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.page.Sheet;
+import io.tributary.common.program.Payload;
+import io.tributary.common.program.RoundProgram;
+import io.tributary.common.program.Trait;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.simulation.attack.Attack;
 import io.tributary.simulation.attack.Corpus;
@@ -243,10 +245,10 @@ final class AttackCommand extends Verb {
         requirePoisonable();
       }
       leaks(corpora, directory.resolve("leaks"));
-      if (ownJob != null && Exchanges.areIn(ownJob)) {
+      if (ownJob != null && Trait.ENCODES_RECORDS.holdsFor(ownJob)) {
         out()
             .println(
-                Exchanges.areNoisy(ownJob)
+                RoundProgram.of(ownJob).sends(Payload.NOISY_HEAD_SUMS)
                     ? "Only updates were attacked. `tributary privacy audit` tests the noisy sums that solve this job's head."
                     : "Only updates were attacked. The exact sums that solve this job's head were not, and can reveal more: see docs/design/solved-head.md.");
       }

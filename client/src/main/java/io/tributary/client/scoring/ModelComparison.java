@@ -1,10 +1,10 @@
 package io.tributary.client.scoring;
 
 import io.tributary.common.algorithm.Custom;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.page.ForestPlot;
 import io.tributary.common.page.Sheet;
+import io.tributary.common.program.Trait;
 import io.tributary.common.scores.Interval;
 import io.tributary.training.scoring.Bootstrap;
 import io.tributary.training.scoring.Difference;
@@ -262,7 +262,7 @@ public record ModelComparison(
     if (job.server().optimizer() instanceof Custom) {
       lines.add("Only the federation used your server step.");
     }
-    if (Exchanges.areAllOf(job)) {
+    if (Trait.SINGLE_PASS.holdsFor(job)) {
       lines.add("Each baseline was solved, with a ridge that its own validation records chose.");
       return lines;
     }

@@ -1,6 +1,5 @@
 package io.tributary.common.base;
 
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.head.MatchedHead;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelConfig;
@@ -8,6 +7,7 @@ import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.StartingWeights;
+import io.tributary.common.program.Trait;
 import io.tributary.common.store.FloatFile;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
@@ -29,7 +29,12 @@ public final class FirstWeights {
   private final Optional<MatchedHead> head;
 
   public FirstWeights(JobSpec job, ModelDirectory start) {
-    this(job.modelConfig(), job.seed(), job.data().classes(), Exchanges.continueHead(job), start);
+    this(
+        job.modelConfig(),
+        job.seed(),
+        job.data().classes(),
+        Trait.KEEPS_CLASSES.holdsFor(job),
+        start);
   }
 
   /** For a model whose job is not known. */

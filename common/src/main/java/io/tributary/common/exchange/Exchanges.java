@@ -8,7 +8,7 @@ import io.tributary.common.head.NoisyVersion;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TuningRules;
 
-/** Tells whether a job solves its head in exchanges of sums. */
+/** Reads from a job's keys how it solves its head. Runners and views ask its program's traits. */
 public final class Exchanges {
   /** The outcome in the record of the head that was solved before round 1. */
   public static final String SOLVED = "solved";
@@ -74,14 +74,6 @@ public final class Exchanges {
     return areIn(job)
         && (job.model().base() == null
             || job.model().tuning().kind() == TuningRules.Kind.HEAD_ONLY);
-  }
-
-  /**
-   * Returns how many models a job may evaluate: the first, one solved before round 1, and each
-   * round's.
-   */
-  public static int evaluations(JobSpec job) {
-    return job.rounds() + (areIn(job) && !areAllOf(job) ? 2 : 1);
   }
 
   /** Returns the job with a head that is trained. */

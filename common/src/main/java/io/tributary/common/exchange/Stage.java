@@ -8,6 +8,7 @@ import io.tributary.common.wire.ProtocolException;
 import io.tributary.common.wire.v1.JobStage;
 import io.tributary.common.wire.v1.TaskOffer;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * What sites do in one round of the ledger.
@@ -69,6 +70,20 @@ public record Stage(
         parameters,
         Standardization.of(layer.shape(), standardization)
             .shifted(layer.read(parameters), offsets));
+  }
+
+  public Optional<String> objectionToOffsets(JobSpec job) {
+    return offsets.isEmpty()
+            || (offsets.size() == Exchanges.layer(job).shape().outputs()
+                && kind != Kind.TRAINING
+                && hasStandardization(job))
+        ? Optional.empty()
+        : Optional.of("the task's logit offsets do not fit the job's head");
+  }
+
+  public boolean hasStandardization(JobSpec job) {
+    return standardization.size()
+        == Standardization.length(Exchanges.layer(job).shape(), Exchanges.noisyVersion(job));
   }
 
   public boolean isCensus() {

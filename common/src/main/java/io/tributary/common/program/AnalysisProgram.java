@@ -25,6 +25,16 @@ import java.util.Set;
 /** An exact analysis. Its state takes the place of a model, and each round adds the sites' sums. */
 public record AnalysisProgram(JobSpec job) implements RoundProgram {
   @Override
+  public boolean has(Trait trait) {
+    return false;
+  }
+
+  @Override
+  public boolean sends(Payload payload) {
+    return payload == Payload.ANALYSIS_SUMS;
+  }
+
+  @Override
   public List<Release> releases() {
     return List.of(new Release(Payload.ANALYSIS_SUMS, job.rounds(), job.updateBytes()));
   }

@@ -15,6 +15,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.masks.SummedValues;
+import io.tributary.common.tensor.Layout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -24,6 +25,24 @@ import java.util.Optional;
  * Solves a head from the sites' noisy sums, trains any adapters by DP-SGD, and calibrates the head.
  */
 public record NoisyHeadProgram(JobSpec job) implements RoundProgram {
+
+  @Override
+  public boolean has(Trait trait) {
+    return switch (trait) {
+      case EXTRA_STEPS, ENCODES_RECORDS, COUNTS_CLASSES, CONVERGES -> true;
+      case LOCAL_STEPS -> !Exchanges.areAllOf(job);
+      case SINGLE_PASS -> Exchanges.areAllOf(job);
+      case KEEPS_CLASSES -> Exchanges.continueHead(job);
+      case SHARED_NOISE -> Exchanges.shareNoise(job);
+      case DISCARDS_STEPS, POOLED_HEAD, EXACT_TABLE_MODEL -> false;
+    };
+  }
+
+  @Override
+  public boolean sends(Payload payload) {
+    return payload == Payload.NOISY_HEAD_SUMS
+        || (payload == Payload.NOISY_UPDATE && has(Trait.LOCAL_STEPS));
+  }
 
   @Override
   public List<Release> releases() {
@@ -75,6 +94,33 @@ public record NoisyHeadProgram(JobSpec job) implements RoundProgram {
             values(stage.isCensus()),
             new RoundStep.Present(maxSites()))
         : new TrainingProgram(job).step(sequence, stage);
+  }
+
+  @Override
+  public Layout initialLayout() {
+    return Exchanges.beginWithAGuess(job)
+        ? Exchanges.layer(job).zeroed()
+        : job.modelConfig().layout();
+  }
+
+  @Override
+  public boolean isOpenToClasses(RoundStep next, boolean classesKnown) {
+    return next.sequence() == 2 && !job.masksUpdates();
+  }
+
+  /** The coordinator chooses what an exchange asks, but not which steps are exchanges. */
+  @Override
+  public Optional<String> objection(int sequence, Stage offered) {
+    Stage planned = NoisySchedule.of(job).stage(sequence, job.rounds());
+    boolean fits =
+        planned.isExchange()
+            ? offered.isExchange()
+                && offered.isCensus() == planned.isCensus()
+                && offered.hasStandardization(job)
+            : new Stage(offered.kind(), offered.round(), offered.exchange()).equals(planned);
+    Optional<String> ofStep =
+        fits ? Optional.empty() : Optional.of("the task is not step " + sequence + " of this job");
+    return offered.objectionToOffsets(job).or(() -> ofStep);
   }
 
   @Override

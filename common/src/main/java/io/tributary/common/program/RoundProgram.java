@@ -6,6 +6,8 @@ import io.tributary.common.exchange.HeadState;
 import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.MaskedSum;
+import io.tributary.common.masks.Members;
+import io.tributary.common.tensor.Layout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.BitSet;
@@ -78,6 +80,12 @@ public sealed interface RoundProgram
 
   JobSpec job();
 
+  /** Declares the program's traits. It builds no model, so it may be asked for every task. */
+  boolean has(Trait trait);
+
+  /** Whether the job's steps upload this. Unlike {@link #releases}, it computes no sizes. */
+  boolean sends(Payload payload);
+
   /** Lists all that a site may upload in the whole job. */
   List<Release> releases();
 
@@ -108,6 +116,40 @@ public sealed interface RoundProgram
   /** Returns the most sites in any sum. */
   default int maxSites() {
     return job().round().cohort();
+  }
+
+  /** Returns how many models the job may evaluate, including the first. */
+  default int maxEvaluations() {
+    return job().rounds() + (has(Trait.EXTRA_STEPS) && has(Trait.LOCAL_STEPS) ? 2 : 1);
+  }
+
+  /** Returns how many members a site must trust. Only members see whose noise is in a sum. */
+  default int minTrusted(int members) {
+    return has(Trait.SHARED_NOISE) ? members : Members.fewestTrusted(members, job());
+  }
+
+  /** Returns the word for what the signed log and the receipts number. */
+  default String logUnit() {
+    return has(Trait.EXTRA_STEPS) ? "log entry" : "round";
+  }
+
+  /** Returns the layout from which a new model's weights are drawn. */
+  default Layout initialLayout() {
+    return job().modelConfig().layout();
+  }
+
+  /**
+   * Whether a site that comes before this step can still bring its classes into the first head.
+   *
+   * @param classesKnown whether the sums so far tell which classes have no record
+   */
+  default boolean isOpenToClasses(RoundStep next, boolean classesKnown) {
+    return false;
+  }
+
+  /** Says why the job has no such step. A site asks this if there are {@link Trait#EXTRA_STEPS}. */
+  default Optional<String> objection(int sequence, Stage offered) {
+    return Optional.empty();
   }
 
   /** Returns the sums that solve a head, if the job has any. */

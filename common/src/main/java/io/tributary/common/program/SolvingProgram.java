@@ -24,6 +24,24 @@ public record SolvingProgram(JobSpec job) implements RoundProgram {
   private static final int SAMPLED_SITES = 200;
 
   @Override
+  public boolean has(Trait trait) {
+    return switch (trait) {
+      case EXTRA_STEPS, DISCARDS_STEPS, ENCODES_RECORDS, COUNTS_CLASSES, POOLED_HEAD, CONVERGES ->
+          true;
+      case LOCAL_STEPS -> !Exchanges.areAllOf(job);
+      case SINGLE_PASS -> Exchanges.areAllOf(job);
+      case KEEPS_CLASSES -> Exchanges.continueHead(job);
+      case EXACT_TABLE_MODEL -> Exchanges.sumTableExactly(job);
+      case SHARED_NOISE -> false;
+    };
+  }
+
+  @Override
+  public boolean sends(Payload payload) {
+    return payload == Payload.HEAD_SUMS || (payload == Payload.UPDATE && has(Trait.LOCAL_STEPS));
+  }
+
+  @Override
   public List<Release> releases() {
     Release sums =
         new Release(
@@ -88,6 +106,28 @@ public record SolvingProgram(JobSpec job) implements RoundProgram {
     return job.masksUpdates()
         ? new RoundStep.SameAs(1, Exchanges.areAllOf(job) && stage.round() == 1)
         : new RoundStep.SameAs(sequence - 1, false);
+  }
+
+  @Override
+  public boolean isOpenToClasses(RoundStep next, boolean classesKnown) {
+    return next.sequence() > 1 && next.isExchange() && !classesKnown && !job.masksUpdates();
+  }
+
+  @Override
+  public Optional<String> objection(int sequence, Stage offered) {
+    boolean trains =
+        has(Trait.LOCAL_STEPS) && offered.round() >= 1 && offered.round() <= job.rounds();
+    Optional<String> ofKind =
+        switch (offered.kind()) {
+          case CENSUS, GRADIENT -> Optional.empty();
+          case TRAINING, TUNING ->
+              trains
+                  ? Optional.empty()
+                  : Optional.of("the job trains in no round " + offered.round());
+          case CENTRE, SCALE, BIAS, UNBIASED_GRADIENT, SPREAD ->
+              Optional.of("only a noisy head has such an exchange");
+        };
+    return offered.objectionToOffsets(job).or(() -> ofKind);
   }
 
   @Override

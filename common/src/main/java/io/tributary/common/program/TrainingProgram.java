@@ -11,6 +11,16 @@ import java.util.Optional;
 /** Sites train, and the coordinator aggregates their updates. Without rounds, it only evaluates. */
 public record TrainingProgram(JobSpec job) implements RoundProgram {
   @Override
+  public boolean has(Trait trait) {
+    return trait == Trait.LOCAL_STEPS;
+  }
+
+  @Override
+  public boolean sends(Payload payload) {
+    return job.rounds() > 0 && payload == payload();
+  }
+
+  @Override
   public List<Release> releases() {
     return job.rounds() == 0
         ? List.of()

@@ -7,6 +7,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.program.RoundProgram;
+import io.tributary.common.program.Trait;
 import io.tributary.coordinator.round.HeldOutLoss;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -92,7 +93,7 @@ public final class BestRound {
   }
 
   private boolean isFirstContinuedHead(RoundRecord record) {
-    return Exchanges.continueHead(job)
+    return Trait.KEEPS_CLASSES.holdsFor(job)
         && best != null
         && best.outcome().equals("initial")
         && HeadState.Solve.gaveHead(record.headSolve(), record.reason());
@@ -100,7 +101,7 @@ public final class BestRound {
 
   /** Returns whether a solve had a new site. The shared sites cannot show what its classes gain. */
   private boolean addSitesOfSolve(RoundRecord record) {
-    if (!Exchanges.areIn(job)
+    if (!Trait.COUNTS_CLASSES.holdsFor(job)
         || job.masksUpdates()
         || inHead.size() >= RoundProgram.of(job).maxSites()
         || record.outcome().equals("initial")
@@ -109,7 +110,7 @@ public final class BestRound {
     }
     // The last round's record lists who trained, so those who evaluated stand for its solve.
     Stream<String> sites =
-        record.round() > 0 && !Exchanges.areAllOf(job)
+        record.round() > 0 && Trait.LOCAL_STEPS.holdsFor(job)
             ? reports(record).map(RoundRecord.SiteLoss::site)
             : record.sites().stream()
                 .filter(site -> site.state().equals("folded"))
@@ -119,7 +120,7 @@ public final class BestRound {
 
   /** A round that leaves the best model as it is has not fallen behind. */
   private boolean keepsSolvedHead(RoundRecord record) {
-    return Exchanges.areAllOf(job) && record.modelDigest().equals(best.modelDigest());
+    return Trait.SINGLE_PASS.holdsFor(job) && record.modelDigest().equals(best.modelDigest());
   }
 
   private double loss(RoundRecord of, RoundRecord beside) {
@@ -189,7 +190,7 @@ public final class BestRound {
     boolean judged =
         !Scores.heads(job.objective()).isEmpty()
             || (scored != null && scored.heldOut().scores() != null && !job.countsRightTokens());
-    return noisy || !judged || Exchanges.areIn(job) || whyEnough() != null
+    return noisy || !judged || Trait.CONVERGES.holdsFor(job) || whyEnough() != null
         ? Optional.empty()
         : convergence.warning();
   }

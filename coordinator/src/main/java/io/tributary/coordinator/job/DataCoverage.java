@@ -11,6 +11,7 @@ import io.tributary.common.head.HeadSolver;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.KebabCase;
 import io.tributary.common.program.RoundProgram;
+import io.tributary.common.program.Trait;
 import io.tributary.coordinator.round.Attendance;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -92,9 +93,9 @@ public final class DataCoverage {
 
   /** Says what a fine-tuning job will read, or any job that will leave examples unread. */
   public Optional<String> planned() {
-    if (Exchanges.areAllOf(job) && job.data().features() != null) {
+    if (Trait.SINGLE_PASS.holdsFor(job) && job.data().features() != null) {
       return Optional.empty(); // the name of its method says all
-    } else if (Exchanges.areAllOf(job)) {
+    } else if (Trait.SINGLE_PASS.holdsFor(job)) {
       return Optional.of(
           "The job makes one pass over "
               + encoded()
@@ -104,7 +105,7 @@ public final class DataCoverage {
         .map(
             sentence ->
                 sentence
-                    + (Exchanges.areIn(job)
+                    + (Trait.ENCODES_RECORDS.holdsFor(job)
                         ? " Before and after that, it encodes "
                             + encoded()
                             + " and solves the head."
@@ -201,7 +202,7 @@ public final class DataCoverage {
                 read / total(),
                 total(),
                 sites(sizes.size()))
-            + (unread < 1 || Exchanges.areIn(job)
+            + (unread < 1 || Trait.ENCODES_RECORDS.holdsFor(job)
                 ? ""
                 : String.format(
                     Locale.ROOT,
@@ -230,7 +231,7 @@ public final class DataCoverage {
   /** Says what the rounds so far have not read, and which sites did not count in full. */
   public List<String> shortfalls() {
     List<String> lines = new ArrayList<>(unsolved.stream().toList());
-    late.loss(Exchanges.areAllOf(job) ? Map.of() : sizes).ifPresent(lines::add);
+    late.loss(Trait.SINGLE_PASS.holdsFor(job) ? Map.of() : sizes).ifPresent(lines::add);
     if (!applies() || trainedIn.isEmpty()) {
       return Stream.concat(lines.stream(), cutWeights().stream()).toList();
     }
@@ -264,8 +265,7 @@ public final class DataCoverage {
    */
   public Optional<String> cutWeights() {
     if (job.rounds() == 0
-        || job.analysis() != null
-        || Exchanges.areAllOf(job)
+        || !Trait.LOCAL_STEPS.holdsFor(job)
         || job.aggregator() instanceof UnweightedMean) {
       return Optional.empty();
     }
@@ -334,7 +334,7 @@ public final class DataCoverage {
   }
 
   private long perRound(long size) {
-    if (Exchanges.areAllOf(job)) {
+    if (Trait.SINGLE_PASS.holdsFor(job)) {
       return size;
     }
     LocalTraining local = TunedDefaults.atSite(job, size);
@@ -344,7 +344,7 @@ public final class DataCoverage {
 
   /** The probability that one round reads a given example. */
   private double shareOfRound(long size) {
-    return job.protectsRecords() && !Exchanges.areAllOf(job)
+    return job.protectsRecords() && !Trait.SINGLE_PASS.holdsFor(job)
         ? 1
             - Math.pow(
                 1 - Math.min(1, (double) job.local().batchSize() / size), job.local().steps())

@@ -1,8 +1,8 @@
 package io.tributary.coordinator.job;
 
 import io.tributary.common.base.FittedRounds;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.program.Trait;
 import io.tributary.common.time.Durations;
 import java.util.HashMap;
 import java.util.Map;
@@ -41,7 +41,7 @@ public final class Forecast {
   public synchronized Optional<String> heard(String site, long done, long total, long nowMillis) {
     if (done == 0
         || job.model().base() == null
-        || (FittedRounds.passes(job) == 0 && !Exchanges.areAllOf(job))) {
+        || (FittedRounds.passes(job) == 0 && !Trait.SINGLE_PASS.holdsFor(job))) {
       return Optional.empty();
     }
     Report first = firstReports.computeIfAbsent(site, any -> new Report(done, nowMillis));
@@ -73,21 +73,23 @@ public final class Forecast {
   }
 
   private double forwardPasses() {
-    if (Exchanges.areAllOf(job)) {
+    if (Trait.SINGLE_PASS.holdsFor(job)) {
       return 1;
     }
     double share = job.data().heldOutShare();
     long evaluations = IntStream.rangeClosed(0, job.rounds()).filter(job::evaluates).count();
     return share * evaluations
-        + (1 - share) * (STEP_COST * FittedRounds.passes(job) + (Exchanges.areIn(job) ? 2 : 0));
+        + (1 - share)
+            * (STEP_COST * FittedRounds.passes(job)
+                + (Trait.ENCODES_RECORDS.holdsFor(job) ? 2 : 0));
   }
 
   private String advice(double secondsOfPass) {
     String machine = "take a smaller model, or compute on a GPU";
-    if (Exchanges.areAllOf(job)) {
+    if (Trait.SINGLE_PASS.holdsFor(job)) {
       return machine;
     }
-    return (Exchanges.areIn(job)
+    return (Trait.ENCODES_RECORDS.holdsFor(job)
             ? "state model.tuning.kind: head-only (roughly "
                 + Durations.roughly(Math.round(secondsOfPass))
                 + "), "

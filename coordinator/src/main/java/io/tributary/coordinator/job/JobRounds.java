@@ -1,7 +1,7 @@
 package io.tributary.coordinator.job;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.program.Trait;
 import io.tributary.common.store.Json;
 import io.tributary.common.wire.v1.FinishedModel;
 import io.tributary.coordinator.ledger.JobRow;
@@ -24,7 +24,7 @@ public final class JobRounds {
 
   /** The same for a caller that has read the job's newest model. */
   public static int done(Ledger ledger, JobRow job, Optional<ModelRow> newest) {
-    if (!Exchanges.areIn(job.spec())) {
+    if (!Trait.EXTRA_STEPS.holdsFor(job.spec())) {
       return newest.map(ModelRow::round).orElse(0);
     }
     List<String> records = ledger.records(job.runId());
@@ -42,7 +42,7 @@ public final class JobRounds {
 
   /** Whether a record may speak for the newest model. None does for a head that is half solved. */
   public static boolean describes(RoundRecord record, JobRow job, Optional<ModelRow> newest) {
-    return !Exchanges.areIn(job.spec())
+    return !Trait.EXTRA_STEPS.holdsFor(job.spec())
         || newest.filter(model -> model.digest().equals(record.modelDigest())).isPresent();
   }
 
@@ -50,7 +50,7 @@ public final class JobRounds {
   public static FinishedModel.Builder finished(Ledger ledger, JobRow job, RoundRecord kept) {
     FinishedModel.Builder named =
         FinishedModel.newBuilder().setRunId(job.runId()).setRound(kept.round());
-    if (Exchanges.areIn(job.spec())) {
+    if (Trait.EXTRA_STEPS.holdsFor(job.spec())) {
       ledger.models(job.runId()).stream()
           .filter(model -> model.digest().equals(kept.modelDigest()))
           .findFirst()

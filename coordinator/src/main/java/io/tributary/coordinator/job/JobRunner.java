@@ -3,7 +3,6 @@ package io.tributary.coordinator.job;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.job.internal.ShownState;
@@ -265,16 +264,6 @@ public final class JobRunner {
     inbox.isAnswering = true;
     context.gateway().needChanged();
     return true;
-  }
-
-  /** Whether a site that comes now can still bring its classes into the first head. */
-  private boolean isOpenToClasses(ModelReference base) {
-    return Exchanges.areNoisy(context.spec())
-        ? base.round() == 1 && !context.spec().masksUpdates()
-        : base.round() > 0
-            && base.next().isExchange()
-            && base.untrained().isEmpty()
-            && !context.spec().masksUpdates();
   }
 
   /** Lets a job that only evaluates do with fewer sites than its quorum. */
@@ -662,7 +651,8 @@ public final class JobRunner {
     } else if (base.next().round() > context.spec().rounds()
         || history.best().whyEnough() != null) {
       finish(base);
-    } else if (!isOpenToClasses(base) || !isHeld(Optional.empty(), this::nextRound)) {
+    } else if (!context.program().isOpenToClasses(base.next(), base.untrained().isPresent())
+        || !isHeld(Optional.empty(), this::nextRound)) {
       round = base.round() + 1;
       if (base.round() == 0 || base.isResult()) {
         history.start();

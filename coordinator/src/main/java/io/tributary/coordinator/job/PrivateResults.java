@@ -1,11 +1,11 @@
 package io.tributary.coordinator.job;
 
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.PrivateScore;
 import io.tributary.common.model.KebabCase;
 import io.tributary.common.privacy.Accountant;
+import io.tributary.common.program.RoundProgram;
 import io.tributary.common.scores.Interval;
 import io.tributary.coordinator.round.HeldOutLoss;
 import java.math.BigDecimal;
@@ -129,7 +129,10 @@ public final class PrivateResults {
   private static String noiseOfLoss(JobSpec job, RoundRecord.HeldOut scored) {
     double sigma =
         Accountant.leastNoise(
-                job.privacy().epsilon(), job.privacy().delta(), 1, 2L * Exchanges.evaluations(job))
+                job.privacy().epsilon(),
+                job.privacy().delta(),
+                1,
+                2L * RoundProgram.of(job).maxEvaluations())
             .orElse(Accountant.MAX_NOISE);
     double sites = (double) scored.sites().stream().filter(site -> site.loss() != null).count();
     return String.format(

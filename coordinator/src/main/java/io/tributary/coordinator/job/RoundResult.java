@@ -1,7 +1,7 @@
 package io.tributary.coordinator.job;
 
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.HeadState;
+import io.tributary.common.program.Trait;
 import io.tributary.coordinator.ledger.AttemptRow;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.UploadRow;
@@ -27,7 +27,7 @@ record RoundResult(
     int round = model.next().roundsDone();
     Optional<HeadState.Solve> solve = model.solve();
     int before = model.round() - solve.map(HeadState.Solve::exchanges).orElse(0);
-    boolean trained = round > 0 && !Exchanges.areAllOf(context.spec());
+    boolean trained = round > 0 && !context.program().has(Trait.SINGLE_PASS);
     int sequence = trained ? before : model.round();
     Ledger ledger = context.ledger();
     AttemptRow row = ledger.attempt(context.runId(), sequence).orElseThrow();

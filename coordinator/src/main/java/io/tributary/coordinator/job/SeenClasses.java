@@ -1,12 +1,12 @@
 package io.tributary.coordinator.job;
 
 import io.tributary.common.config.Kinds;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.JobClasses;
+import io.tributary.common.program.Trait;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.v1.EvaluationReport;
 import java.util.ArrayList;
@@ -103,7 +103,7 @@ final class SeenClasses {
             .toList();
     if (classes.names().isEmpty() || folded.isEmpty()) {
       return null;
-    } else if (Exchanges.areIn(job)) {
+    } else if (Trait.COUNTS_CLASSES.holdsFor(job)) {
       return bySums.map(JobClasses::hex).orElse(null);
     }
     uncounted.addAll(folded);

@@ -1,9 +1,9 @@
 package io.tributary.coordinator.job;
 
 import com.google.protobuf.ByteString;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.Stage;
 import io.tributary.common.program.RoundStep;
+import io.tributary.common.program.Trait;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.ChunkSet;
 import io.tributary.common.wire.TaskId;
@@ -56,7 +56,7 @@ final class TaskMessages {
             .setModel(model.manifest().toProto())
             .setRemainingMillis(Math.max(1, remainingMillis))
             .setUpdatesHeld(updatesHeld(site, task));
-    if (Exchanges.areIn(context.spec())) {
+    if (context.program().has(Trait.EXTRA_STEPS)) {
       RoundStep next = model.next();
       offer.setStage(
           (task.kind() == TaskId.Kind.TRAIN ? next.stage() : Stage.training(next.roundsDone()))

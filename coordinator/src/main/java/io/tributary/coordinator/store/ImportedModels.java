@@ -5,7 +5,6 @@ import io.tributary.common.base.FirstWeights;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.history.Histories;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.history.ModelHistory;
@@ -16,7 +15,7 @@ import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.NewModelDirectory;
-import io.tributary.common.tensor.Layout;
+import io.tributary.common.program.RoundProgram;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -93,12 +92,9 @@ public final class ImportedModels {
    * @throws UserErrorException when the model that it names is missing, damaged or does not fit
    */
   void writeFirst(JobSpec job, Path unsealed) throws IOException {
-    Layout layout = job.modelConfig().layout();
     if (job.model().initialWeights() == null) {
       ModelDirectory.write(
-          unsealed,
-          new InitialWeights(
-              Exchanges.beginWithAGuess(job) ? Exchanges.layer(job).zeroed() : layout, job.seed()));
+          unsealed, new InitialWeights(RoundProgram.of(job).initialLayout(), job.seed()));
       return;
     }
     requireInitialWeights(job, null); // a job that was once accepted can be replayed

@@ -7,11 +7,11 @@ import io.tributary.client.scoring.ComparedModel;
 import io.tributary.client.scoring.ModelComparison;
 import io.tributary.client.scoring.SiteSplit;
 import io.tributary.client.train.internal.data.ScoringSet;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.history.Histories;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.program.Trait;
 import io.tributary.common.store.Json;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.store.HomeLedger;
@@ -116,7 +116,7 @@ public final class BaselineRuns {
       throws IOException {
     // A job that only solves its head encodes each record once.
     List<Long> examples =
-        Exchanges.areAllOf(job)
+        Trait.SINGLE_PASS.holdsFor(job)
             ? List.of(sites.stream().mapToLong(SiteSplit::trainingCount).sum())
             : aggregated.values().stream()
                 .map(

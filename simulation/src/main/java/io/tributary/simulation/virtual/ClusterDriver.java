@@ -18,9 +18,11 @@ import io.tributary.common.algorithm.UpdateReader;
 import io.tributary.common.algorithm.UpdateTiles;
 import io.tributary.common.algorithm.WeightedMean;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.program.Payload;
+import io.tributary.common.program.RoundProgram;
+import io.tributary.common.program.Trait;
 import io.tributary.common.store.FloatFile;
 import io.tributary.common.store.Json;
 import io.tributary.common.tls.SiteName;
@@ -84,7 +86,8 @@ final class ClusterDriver implements RemoteSum {
           "a cluster keeps no state for sites and only adds their updates: leave out algorithm, model.personal and the encodings int8 and top-k";
     } else if (options.data().objectionToCluster().isPresent()) {
       why = options.data().objectionToCluster().orElseThrow();
-    } else if (options.job().protectsRecords() && !Exchanges.areNoisy(options.job())) {
+    } else if (options.job().protectsRecords()
+        && !RoundProgram.of(options.job()).sends(Payload.NOISY_HEAD_SUMS)) {
       why =
           "a cluster takes privacy.protect record only with local.head: noisy, since other jobs choose each round's noise by the site's account: leave it out";
     } else if (options.masks() || options.liars().sites() > 0) {
@@ -118,7 +121,8 @@ final class ClusterDriver implements RemoteSum {
     ClusterNode.Report report =
         report(
             task.site(),
-            ClusterNode.trainingRound(job, task.round(), !Exchanges.areIn(task.job())),
+            ClusterNode.trainingRound(
+                job, task.round(), !Trait.ENCODES_RECORDS.holdsFor(task.job())),
             true,
             task.weights());
     return new SharedMemory.Ticket(

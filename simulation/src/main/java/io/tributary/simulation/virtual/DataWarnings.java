@@ -3,7 +3,7 @@ package io.tributary.simulation.virtual;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.internal.task.DataFindings;
 import io.tributary.common.config.OneLine;
-import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.program.Trait;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -61,7 +61,7 @@ public final class DataWarnings {
     List<DataProblem> problems = new ArrayList<>();
     // A solved head is the same however the classes are spread, and its result names those that all
     // sites lack.
-    boolean pooled = Exchanges.areIn(options.job()) && !Exchanges.areNoisy(options.job());
+    boolean pooled = Trait.POOLED_HEAD.holdsFor(options.job());
     for (var site : options.deal().entrySet()) {
       String name = site.getKey().value();
       for (DataProblem each : DataFindings.warnings(options.job(), site.getValue().data().get())) {

@@ -6,8 +6,8 @@ import io.tributary.client.data.Table;
 import io.tributary.client.data.TableExamples;
 import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.TaskRefusedException;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.program.Trait;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -50,7 +50,7 @@ public final class ExactRelease {
   /** Returns that of a job which solves a table's model exactly, and is empty for any other. */
   public static Optional<ExactRelease> ofSolving(
       JobSpec job, SitePolicy policy, Function<JobSpec, Optional<SiteData>> source) {
-    if (!Exchanges.sumTableExactly(job)) {
+    if (!Trait.EXACT_TABLE_MODEL.holdsFor(job)) {
       return Optional.empty();
     }
     SiteData data = source.apply(job).filter(SiteData::holdsTable).orElse(null);

@@ -3,10 +3,10 @@ package io.tributary.client.internal.analysis;
 import io.tributary.client.SitePolicy;
 import io.tributary.common.analysis.Analysis;
 import io.tributary.common.analysis.methods.Analyses;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.program.AnalysisProgram;
+import io.tributary.common.program.Trait;
 import java.util.Optional;
 
 /** What a site's policy says of an exact release of a table, whatever the rows are. */
@@ -20,7 +20,7 @@ public final class ReleasePolicy {
   public static Optional<String> objectionToSolving(
       SitePolicy policy, boolean givesStatistics, JobSpec job) {
     // With max-epsilon, a site would refuse the trained model too.
-    if (!Exchanges.sumTableExactly(job) || policy.maxEpsilon() != null) {
+    if (!Trait.EXACT_TABLE_MODEL.holdsFor(job) || policy.maxEpsilon() != null) {
       return Optional.empty();
     } else if (!givesStatistics) {
       return Optional.of(

@@ -14,10 +14,10 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.program.Release;
 import io.tributary.common.program.RoundProgram;
+import io.tributary.common.program.Trait;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.TaskId;
@@ -148,7 +148,8 @@ public final class JobMeter {
     long affordable =
         policy.maxBytes() == null
             ? Long.MAX_VALUE
-            : (policy.maxBytes() - (Exchanges.areAllOf(job) ? 0 : job.rounds() * job.updateBytes()))
+            : (policy.maxBytes()
+                    - (Trait.LOCAL_STEPS.holdsFor(job) ? job.rounds() * job.updateBytes() : 0))
                 / sums.maxBytes();
     return sums.payload().hasNoise() ? Math.min(2L * sums.maxCount(), affordable) : sums.maxCount();
   }

@@ -6,7 +6,6 @@ import io.tributary.client.internal.analysis.ReleaseGate;
 import io.tributary.client.internal.terms.MetricNames;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.config.OneLine;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.HeadNoise;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
@@ -16,6 +15,7 @@ import io.tributary.common.page.Sheet;
 import io.tributary.common.program.Disclosure;
 import io.tributary.common.program.Release;
 import io.tributary.common.program.RoundProgram;
+import io.tributary.common.program.Trait;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -131,12 +131,12 @@ public final class ReviewOpening {
     if (job.asksStatistics()) {
       return "If a person withdraws, this site repeats its first answer for each column, because a new one would show that person.";
     }
-    boolean compared = job.analysis() != null || Exchanges.sumTableExactly(job);
+    boolean compared = job.analysis() != null || Trait.EXACT_TABLE_MODEL.holdsFor(job);
     return "If a person withdraws and such a job runs again, the difference of the two can show %s. %s Take the records out, and refuse the next job until many persons have changed, unless it has differential privacy."
         .formatted(
             compared
                 ? "that person's row"
-                : Exchanges.areIn(job)
+                : Trait.ENCODES_RECORDS.holdsFor(job)
                     ? "the label and the vector of that person's text or image"
                     : "that person's records",
             compared

@@ -4,10 +4,12 @@ import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.Members;
 import io.tributary.common.model.TableConfig;
+import io.tributary.common.program.Payload;
+import io.tributary.common.program.RoundProgram;
+import io.tributary.common.program.Trait;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.SiteName;
@@ -66,7 +68,7 @@ public record SumTerms(
                 List.of(job.seed(), job.rounds(), job.model(), job.data(), job.local()))),
         fixed ? members.stream().map(SiteName::value).toList() : null,
         null,
-        Exchanges.areIn(job) && !Exchanges.areNoisy(job) ? vectorsOf(job).hex() : null,
+        RoundProgram.of(job).sends(Payload.HEAD_SUMS) ? vectorsOf(job).hex() : null,
         job.seed());
   }
 
@@ -82,7 +84,7 @@ public record SumTerms(
                 job.model().base() == null
                     ? job.data().label().name()
                     : job.model().base().digest(),
-                Exchanges.areAllOf(job)
+                Trait.SINGLE_PASS.holdsFor(job)
                     ? ""
                     : Objects.toString(job.model().initialWeights(), ""))));
   }

@@ -11,7 +11,6 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.access.Role;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.HeadNoise;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.JobYaml;
@@ -20,6 +19,7 @@ import io.tributary.common.page.Route;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Cell;
 import io.tributary.common.page.Sheet.Look;
+import io.tributary.common.program.Trait;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -166,7 +166,9 @@ final class JobReviews {
         "columns that it reads",
         columns.isEmpty() ? null : OneLine.of(String.join(", ", columns), Integer.MAX_VALUE),
         "what leaves",
-        leaving.statistics() != null || leaving.analysis() != null || Exchanges.areAllOf(job)
+        leaving.statistics() != null
+                || leaving.analysis() != null
+                || Trait.SINGLE_PASS.holdsFor(job)
             ? (job.protectsRecords() ? "noisy" : "exact") + " counts and sums"
             : String.format(
                 Locale.ROOT,

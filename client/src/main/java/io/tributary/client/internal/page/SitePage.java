@@ -24,7 +24,6 @@ import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.UpdateTerms;
 import io.tributary.common.access.Role;
 import io.tributary.common.audit.Audit;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.HeadNoise;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.ScoreWords;
@@ -34,6 +33,8 @@ import io.tributary.common.page.Route;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Cell;
 import io.tributary.common.page.Sheet.Look;
+import io.tributary.common.program.RoundProgram;
+import io.tributary.common.program.Trait;
 import io.tributary.common.receipts.LogChain;
 import io.tributary.common.receipts.Receipt;
 import io.tributary.common.tls.SiteName;
@@ -153,11 +154,8 @@ public final class SitePage implements PageServer.Subject {
                   + ", "
                   + status.doing().name().toLowerCase(Locale.ROOT);
         };
-    // Receipts and logs number the exchanges of a solved head too.
     String unit =
-        tasks.lastTerms().filter(terms -> Exchanges.areIn(terms.job())).isPresent()
-            ? "log entry"
-            : "round";
+        tasks.lastTerms().map(terms -> RoundProgram.of(terms.job()).logUnit()).orElse("round");
     List<List<Object>> receipts = new ArrayList<>();
     List<List<Object>> logs = new ArrayList<>();
     for (Map.Entry<String, Integer> newest : storage.receipts().newestRounds(3).entrySet()) {
@@ -329,7 +327,7 @@ public final class SitePage implements PageServer.Subject {
                             "to solve the head",
                             ReviewOpening.headSums(terms.job()),
                             "each round",
-                            Exchanges.areAllOf(terms.job())
+                            Trait.SINGLE_PASS.holdsFor(terms.job())
                                 ? null
                                 : "an update of "
                                     + terms.job().updateBytes()

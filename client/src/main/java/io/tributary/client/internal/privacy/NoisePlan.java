@@ -13,6 +13,7 @@ import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.privacy.Accountant;
 import io.tributary.common.privacy.NoisySum;
 import io.tributary.common.privacy.SecretStream;
+import io.tributary.common.program.RoundProgram;
 import io.tributary.training.PrivateSteps;
 import java.util.OptionalDouble;
 import java.util.function.DoublePredicate;
@@ -36,7 +37,7 @@ public final class NoisePlan {
             ? drawable(least(rules, budget, rate, steps), job)
             : Exchanges.areAllOf(job) ? sums.sigma() : besideHead(job, budget, rate, steps);
     double judgeSigma =
-        least(rules, budget, 1, Exchanges.evaluations(job)).stream()
+        least(rules, budget, 1, RoundProgram.of(job).maxEvaluations()).stream()
             .filter(
                 noise -> PrivateSteps.lossSpread(job, lossSigma(noise)) <= SecretStream.MAX_SPREAD)
             .findAny()

@@ -13,12 +13,12 @@ import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.MaskKey;
 import io.tributary.common.masks.MaskedRound;
 import io.tributary.common.masks.Members;
 import io.tributary.common.program.RoundProgram;
+import io.tributary.common.program.Trait;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.receipts.LogFile;
 import io.tributary.common.receipts.StatementBodies;
@@ -188,10 +188,8 @@ public final class SiteMasks {
     requireTrusted(
         job,
         run,
-        members.rows(), // Only the members see whose noise is in a sum.
-        Exchanges.shareNoise(job)
-            ? members.rows().size()
-            : Members.fewestTrusted(members.rows().size(), job),
+        members.rows(),
+        RoundProgram.of(job).minTrusted(members.rows().size()),
         "members");
     if (run.file.last().isEmpty()) {
       run.file.append(new MaskFile.Entry(0, members.digest(), LogEntry.NOTHING, LogEntry.NOTHING));
@@ -214,7 +212,7 @@ public final class SiteMasks {
     if (datasets.policyFor(job).trustedSites() == null) {
       // Only a simulation has no log, and its sites are all its own.
       require(
-          log.isEmpty() || !Exchanges.shareNoise(job),
+          log.isEmpty() || !Trait.SHARED_NOISE.holdsFor(job),
           "shared noise needs this site's policy.trusted-sites");
       return;
     }

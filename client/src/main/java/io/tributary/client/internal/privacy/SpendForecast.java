@@ -11,6 +11,7 @@ import io.tributary.common.exchange.PrivateOutlook;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.DraftedSettings;
 import io.tributary.common.privacy.Accountant;
+import io.tributary.common.program.Trait;
 import io.tributary.training.PrivateSteps;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -113,7 +114,7 @@ record SpendForecast(
               plan.sums().schedule().unitsIn(plan.length()),
               plan.sums().sigma()));
     }
-    if (!Exchanges.areAllOf(job)) {
+    if (Trait.LOCAL_STEPS.holdsFor(job)) {
       lines.add(
           String.format(
               Locale.ROOT,

@@ -8,9 +8,9 @@ import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.InitialWeights;
+import io.tributary.common.program.Trait;
 import io.tributary.common.store.FloatFile;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.wire.Digest;
@@ -95,7 +95,7 @@ final class MaskedRepeats {
                       || SumTerms.withSitesOf(earlier, job)
                           .on(rows(job.name(), job))
                           .mayFollow(earlier));
-      return refusal(job, used, Exchanges.areIn(job), () -> firstWeights(job));
+      return refusal(job, used, Trait.ENCODES_RECORDS.holdsFor(job), () -> firstWeights(job));
     } catch (IOException | UserErrorException e) {
       return Optional.empty(); // its first task meets the same trouble, and sends nothing
     }
@@ -103,7 +103,7 @@ final class MaskedRepeats {
 
   /** Such a solve is held to the rule of any other solve. Its rounds are checked when they come. */
   private static boolean continuesWithOtherSeed(JobSpec job, SumTerms earlier) {
-    return Exchanges.continueHead(job)
+    return Trait.KEEPS_CLASSES.holdsFor(job)
         && earlier.seed() != null
         && earlier.seed().longValue() != job.seed();
   }
@@ -124,7 +124,7 @@ final class MaskedRepeats {
       return Optional.empty();
     }
     String encoded = encodes ? used.get(SumTerms.vectorsOf(job)) : null;
-    if (encoded == null && encodes && Exchanges.continueHead(job)) {
+    if (encoded == null && encodes && Trait.KEEPS_CLASSES.holdsFor(job)) {
       encoded = weights.get().map(used::get).orElse(null);
     }
     if (encoded != null) {

@@ -4,17 +4,16 @@ import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.exchange.Exchanges;
-import io.tributary.common.exchange.NoisySchedule;
 import io.tributary.common.exchange.Stage;
-import io.tributary.common.head.HeadShape;
-import io.tributary.common.head.Standardization;
-import io.tributary.common.job.JobSpec;
+import io.tributary.common.program.Payload;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.program.RoundStep;
+import io.tributary.common.program.Trait;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.TaskId;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A task that this site has taken on: valid, and within its policy.
@@ -51,56 +50,21 @@ public record TaskOrder(
 
   /** Returns the task at the offered stage, or refuses one that its job does not have. */
   public TaskOrder at(Stage offered) {
-    JobSpec job = terms.job();
-    if (!Exchanges.areIn(job) || id.kind() != TaskId.Kind.TRAIN) {
+    RoundProgram program = RoundProgram.of(terms.job());
+    if (!program.has(Trait.EXTRA_STEPS) || id.kind() != TaskId.Kind.TRAIN) {
       return this;
     }
-    HeadShape shape = Exchanges.layer(job).shape();
-    if (!offered.offsets().isEmpty()
-        && (offered.offsets().size() != shape.outputs()
-            || offered.kind() == Stage.Kind.TRAINING
-            || !hasStandardization(offered))) {
-      throw new TaskRefusedException("the task's logit offsets do not fit the job's head");
+    Optional<String> objection = program.objection(id.round(), offered);
+    if (objection.isPresent()) {
+      throw new TaskRefusedException(objection.get());
     }
-    if (Exchanges.areNoisy(job)) {
-      requireScheduled(offered);
-      return new TaskOrder(id, jobDigest, model, terms, masking, context, oldMetrics, offered);
+    UpdateTerms own = terms;
+    if (offered.isExchange() && program.sends(Payload.HEAD_SUMS)) {
+      own = Kinds.with(terms, "plan", new LocalPlan(1, 1, 1)); // exact sums have weight 1
+    } else if (offered.kind() == Stage.Kind.TRAINING && program.sends(Payload.UPDATE)) {
+      own = Kinds.with(terms, "job", Exchanges.without(terms.job()));
     }
-    if (!offered.isExchange()
-        && (Exchanges.areAllOf(job) || offered.round() < 1 || offered.round() > job.rounds())) {
-      throw new TaskRefusedException("the job trains in no round " + offered.round());
-    }
-    UpdateTerms own =
-        switch (offered.kind()) {
-          case TRAINING -> Kinds.with(terms, "job", Exchanges.without(job));
-          case TUNING -> terms;
-          case CENTRE, SCALE, BIAS, UNBIASED_GRADIENT, SPREAD ->
-              throw new TaskRefusedException("only a noisy head has such an exchange");
-          case CENSUS, GRADIENT ->
-              Kinds.with(terms, "plan", new LocalPlan(1, 1, 1)); // sums have weight 1
-        };
     return new TaskOrder(id, jobDigest, model, own, masking, context, oldMetrics, offered);
-  }
-
-  /** The coordinator chooses what an exchange asks, but not which steps are exchanges. */
-  private void requireScheduled(Stage offered) {
-    JobSpec job = terms.job();
-    Stage planned = NoisySchedule.of(job).stage(id.round(), job.rounds());
-    boolean fits =
-        planned.isExchange()
-            ? offered.isExchange()
-                && offered.isCensus() == planned.isCensus()
-                && hasStandardization(offered)
-            : new Stage(offered.kind(), offered.round(), offered.exchange()).equals(planned);
-    if (!fits) {
-      throw new TaskRefusedException("the task is not step " + id.round() + " of this job");
-    }
-  }
-
-  private boolean hasStandardization(Stage offered) {
-    JobSpec job = terms.job();
-    return offered.standardization().size()
-        == Standardization.length(Exchanges.layer(job).shape(), Exchanges.noisyVersion(job));
   }
 
   public TaskOrder masked(Masking with, String within) {

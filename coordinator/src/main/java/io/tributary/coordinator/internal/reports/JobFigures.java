@@ -7,7 +7,6 @@ import static io.tributary.common.page.Sheet.row;
 import io.tributary.common.analysis.report.ScoreSections;
 import io.tributary.common.base.JobMethod;
 import io.tributary.common.config.OneLine;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.HeadNoise;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
@@ -21,6 +20,9 @@ import io.tributary.common.page.Sheet.Cell;
 import io.tributary.common.page.Sheet.Look;
 import io.tributary.common.page.Sheet.Section;
 import io.tributary.common.privacy.Accountant;
+import io.tributary.common.program.Payload;
+import io.tributary.common.program.RoundProgram;
+import io.tributary.common.program.Trait;
 import io.tributary.common.scores.Interval;
 import io.tributary.common.time.Durations;
 import io.tributary.common.tls.SiteName;
@@ -313,7 +315,7 @@ public final class JobFigures {
             .map(
                 record ->
                     row(
-                        record.outcome().equals("initial") && Exchanges.areIn(job)
+                        record.outcome().equals("initial") && Trait.EXTRA_STEPS.holdsFor(job)
                             ? new Sheet.Figure(record.round(), "start")
                             : record.round(),
                         Cell.of(record.outcome(), look(record.outcome())),
@@ -367,7 +369,7 @@ public final class JobFigures {
    */
   private String spent(int evaluations) {
     PrivacyRules rules = job.privacy();
-    if (Exchanges.areNoisy(job)) {
+    if (RoundProgram.of(job).sends(Payload.NOISY_HEAD_SUMS)) {
       return "in this job alone, up to %s (delta %s)"
           .formatted(new HeadNoise(job).epsilonText(), Sheet.number(rules.delta()));
     }

@@ -3,11 +3,12 @@ package io.tributary.coordinator.internal.reports;
 import static io.tributary.common.page.Sheet.facts;
 import static io.tributary.common.page.Sheet.row;
 
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Cell;
 import io.tributary.common.page.Sheet.Look;
 import io.tributary.common.page.Sheet.Section;
+import io.tributary.common.program.RoundProgram;
+import io.tributary.common.program.Trait;
 import io.tributary.common.receipts.CertifiedVerifier;
 import io.tributary.common.receipts.LogChain;
 import io.tributary.common.receipts.LogEntry;
@@ -41,7 +42,7 @@ final class VerifiedLog {
   /** Verifies a bounded number of new entries, so that a live page never waits long. */
   Section advance(int roundsDone) {
     int lastRound =
-        Exchanges.areIn(row.spec())
+        Trait.EXTRA_STEPS.holdsFor(row.spec())
             ? ledger.head(row.runId()).map(ModelRow::round).orElse(0)
             : roundsDone;
     if (log == null || (broken == null && chain.nextSequence() <= lastRound)) {
@@ -78,7 +79,7 @@ final class VerifiedLog {
       broken = e.getMessage();
     }
     int newest = chain.nextSequence() - 1;
-    String unit = Exchanges.areIn(row.spec()) ? "log entry " : "round ";
+    String unit = RoundProgram.of(row.spec()).logUnit() + " ";
     log =
         new Sheet.Facts(
             "Signed log",

@@ -2,9 +2,9 @@ package io.tributary.coordinator.internal.scheduling;
 
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.internal.JobClasses;
 import io.tributary.common.job.internal.ValidationJob;
+import io.tributary.common.program.Trait;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.job.Hold;
 import io.tributary.coordinator.job.Timer;
@@ -70,7 +70,8 @@ public final class NeededSites {
                             !keys.states(Submission.QUORUM)
                                 && !keys.states("round.start-wait-millis"))
                     .isPresent());
-    this.awaitsAnswers = openKeys.contains(Submission.QUORUM) && Exchanges.areIn(job.spec());
+    this.awaitsAnswers =
+        openKeys.contains(Submission.QUORUM) && Trait.COUNTS_CLASSES.holdsFor(job.spec());
     this.week =
         new Countdown(
             timer,

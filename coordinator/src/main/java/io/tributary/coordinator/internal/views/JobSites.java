@@ -1,6 +1,6 @@
 package io.tributary.coordinator.internal.views;
 
-import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.program.Trait;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.job.JobMasks;
 import io.tributary.coordinator.job.RoundRecord;
@@ -82,6 +82,6 @@ public record JobSites(List<String> taking, SortedMap<String, String> missing) {
   private static boolean cameAfterMasks(Ledger ledger, JobRow job, SiteName site) {
     return JobMasks.members(ledger, job).filter(members -> members.row(site).isEmpty()).isPresent()
         && (job.spec().privacy().members() == null
-            || (Exchanges.areAllOf(job.spec()) && !Exchanges.areNoisy(job.spec())));
+            || (Trait.SINGLE_PASS.holdsFor(job.spec()) && Trait.POOLED_HEAD.holdsFor(job.spec())));
   }
 }

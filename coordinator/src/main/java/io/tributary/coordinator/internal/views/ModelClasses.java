@@ -1,6 +1,5 @@
 package io.tributary.coordinator.internal.views;
 
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.head.ClassMatch;
 import io.tributary.common.history.ClassCoverage;
 import io.tributary.common.history.ModelHistory;
@@ -10,6 +9,7 @@ import io.tributary.common.job.internal.JobClasses;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.program.Trait;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.store.ImportedModels;
 import java.nio.file.Path;
@@ -35,7 +35,8 @@ final class ModelClasses {
     Optional<ClassCoverage> before =
         start.lastJob().map(TrainingJob::classes).filter(any -> !earlier.isEmpty());
     boolean unchanged = record.filter(kept -> kept.outcome().equals("initial")).isPresent();
-    boolean solvedAnew = Exchanges.areIn(job) && !Exchanges.continueHead(job) && !unchanged;
+    boolean solvedAnew =
+        Trait.COUNTS_CLASSES.holdsFor(job) && !Trait.KEEPS_CLASSES.holdsFor(job) && !unchanged;
     List<String> known =
         solvedAnew
             ? List.of()
@@ -58,7 +59,7 @@ final class ModelClasses {
                 .orElse(List.of()),
             job.protectsRecords()
                 || (!untrained.isEmpty() && before.filter(ClassCoverage::noisy).isPresent()),
-            !Exchanges.continueHead(job));
+            !Trait.KEEPS_CLASSES.holdsFor(job));
     return coverage.sentences().isEmpty() ? null : coverage;
   }
 

@@ -1,13 +1,13 @@
 package io.tributary.coordinator.internal.views;
 
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.head.LastLayer;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.history.ModelHistory;
 import io.tributary.common.history.TrainingJob;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.JobClasses;
+import io.tributary.common.program.Trait;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.RoundRecord;
@@ -125,7 +125,7 @@ public final class ModelNotes {
     JobSpec spec = job.spec();
     boolean newHead =
         spec.model().initialWeights() == null && LastLayer.of(spec.modelConfig()).isPresent();
-    if (newHead || (file.history().jobs().size() < 2 && !Exchanges.continueHead(spec))) {
+    if (newHead || (file.history().jobs().size() < 2 && !Trait.KEEPS_CLASSES.holdsFor(spec))) {
       return Optional.empty();
     }
     List<RoundRecord> records = JobViews.records(ledger, job);

@@ -1,6 +1,6 @@
 package io.tributary.coordinator.internal.views;
 
-import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.program.Trait;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.job.SiteRounds;
 import io.tributary.coordinator.ledger.JobRow;
@@ -24,14 +24,14 @@ final class ModelSites {
       Ledger ledger, JobRow job, @Nullable String digest, List<RoundRecord> records, int rounds) {
     SiteRounds recorded = SiteRounds.of(records);
     SortedMap<String, Integer> sites = new TreeMap<>(recorded.bySite());
-    if (Exchanges.areIn(job.spec())) {
+    if (Trait.EXTRA_STEPS.holdsFor(job.spec())) {
       Set<String> used = inSteps(ledger, job, digest);
       sites
           .entrySet()
           .removeIf(
               site ->
                   !used.contains(site.getKey())
-                      && (site.getValue() == 0 || Exchanges.areAllOf(job.spec())));
+                      && (site.getValue() == 0 || !Trait.LOCAL_STEPS.holdsFor(job.spec())));
       used.forEach(site -> sites.putIfAbsent(site, 0));
     } else if (recorded.rounds()
         < rounds) { // the newest round gets its record once it is evaluated
@@ -48,7 +48,7 @@ final class ModelSites {
     List<String> digests = ledger.models(job.runId()).stream().map(ModelRow::digest).toList();
     Set<String> sites = new HashSet<>();
     for (int step = digest == null ? 0 : digests.lastIndexOf(digest); step > 0; step--) {
-      step = Exchanges.areNoisy(job.spec()) ? step : digests.indexOf(digests.get(step));
+      step = Trait.DISCARDS_STEPS.holdsFor(job.spec()) ? digests.indexOf(digests.get(step)) : step;
       folded(ledger, job, step).forEach(sites::add);
     }
     return sites;

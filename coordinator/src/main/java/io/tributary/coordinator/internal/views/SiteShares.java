@@ -5,8 +5,10 @@ import io.tributary.common.algorithm.Counted;
 import io.tributary.common.algorithm.NormClippedMean;
 import io.tributary.common.algorithm.UnweightedMean;
 import io.tributary.common.algorithm.WeightedMean;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.program.Payload;
+import io.tributary.common.program.RoundProgram;
+import io.tributary.common.program.Trait;
 import io.tributary.common.receipts.StatementBodies;
 import io.tributary.common.receipts.StatementException;
 import io.tributary.coordinator.JobDetails;
@@ -102,7 +104,7 @@ public final class SiteShares {
     }
     var entries = ledger.log(row.runId(), round, 1);
     // A job with a solved head numbers its log differently, and has no bounds.
-    if (Exchanges.areIn(row.spec()) || entries.isEmpty()) {
+    if (Trait.EXTRA_STEPS.holdsFor(row.spec()) || entries.isEmpty()) {
       return Long.MAX_VALUE;
     }
     return StatementBodies.entry(entries.get(0).getBody()).folded().stream()
@@ -113,11 +115,11 @@ public final class SiteShares {
   }
 
   private static Optional<String> whyWithheld(JobSpec job) {
-    if (Exchanges.areNoisy(job) && Exchanges.areAllOf(job)) {
-      return Optional.of("the job adds up noisy sums over records");
-    }
-    if (job.analysis() != null || Exchanges.areAllOf(job)) {
-      return Optional.of("the job adds up sums over records, and records no site's size");
+    if (!Trait.LOCAL_STEPS.holdsFor(job)) {
+      return Optional.of(
+          RoundProgram.of(job).sends(Payload.NOISY_HEAD_SUMS)
+              ? "the job adds up noisy sums over records"
+              : "the job adds up sums over records, and records no site's size");
     }
     if (job.needs(Algorithm.Need.NOTE) && !job.needs(Algorithm.Need.SERVER_VECTOR)) {
       return Optional.of("the algorithm weighs each update by a number that is not recorded");
@@ -135,7 +137,7 @@ public final class SiteShares {
         .map(why -> "No share of the weight is given: " + why + ".")
         .orElse(
             "A site's share is its part of each round's total weight, after all cuts, averaged over the rounds that are in the model."
-                + (Exchanges.areIn(job) ? " It does not cover the solved head." : ""));
+                + (Trait.EXTRA_STEPS.holdsFor(job) ? " It does not cover the solved head." : ""));
   }
 
   /** The heads of the columns that {@link #cells} fills. */
