@@ -15,13 +15,16 @@ import java.util.List;
  * @param contributors the sites whose updates were aggregated; absent if there are none
  * @param externalValidation the job that scores the model at the {@code validation-sites}; absent
  *     until that is submitted
+ * @param noteKinds for each of the notes, {@code plan}, {@code result} or {@code warning}; absent
+ *     if there are none, and from an older coordinator
  */
 public record JobDetails(
     JobView job,
     JobStatus status,
     @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> notes,
     @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Contributor> contributors,
-    @JsonInclude(JsonInclude.Include.NON_NULL) JobDetails externalValidation) {
+    @JsonInclude(JsonInclude.Include.NON_NULL) JobDetails externalValidation,
+    @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> noteKinds) {
   /**
    * One site's part in a job.
    *
@@ -40,6 +43,17 @@ public record JobDetails(
   public JobDetails {
     notes = notes == null ? List.of() : List.copyOf(notes);
     contributors = contributors == null ? List.of() : List.copyOf(contributors);
+    noteKinds = noteKinds == null ? List.of() : List.copyOf(noteKinds);
+  }
+
+  /** Without the kinds of the notes. */
+  public JobDetails(
+      JobView job,
+      JobStatus status,
+      List<String> notes,
+      List<Contributor> contributors,
+      JobDetails externalValidation) {
+    this(job, status, notes, contributors, externalValidation, List.of());
   }
 
   /** Without an external validation. */

@@ -14,8 +14,7 @@ import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.AnswerShares;
-import io.tributary.coordinator.job.BestRound;
-import io.tributary.coordinator.job.DataCoverage;
+import io.tributary.coordinator.job.JobNote;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.RoundRecord;
 import java.io.PrintWriter;
@@ -117,11 +116,11 @@ final class JobWatch {
                   ending.warning(
                       "These sites took no part: " + String.join(", ", sites.keySet()) + "."));
     }
-    for (String note : details.notes()) {
-      if (!DataCoverage.isWarning(note)) {
-        ending.result(note);
+    for (JobNote note : JobViews.notesIn(details)) {
+      if (note.isWarning()) {
+        ending.warning(note.text());
       } else {
-        ending.warning(note);
+        ending.result(note.text());
       }
     }
     return ending;
@@ -223,9 +222,7 @@ final class JobWatch {
         .filter(site -> site.reason() != null)
         .forEach(site -> lines.add("site " + site.site() + ": " + site.reason()));
     if (!JobViews.state(job.job()).isAtRest()) { // the result has its own notes
-      for (String note : job.notes()) {
-        lines.add(DataCoverage.isPlan(note) ? note : BestRound.WARNING + note);
-      }
+      JobViews.notesIn(job).forEach(note -> lines.add(note.line()));
     }
     lines.stream()
         .filter(news -> !said.contains(news))

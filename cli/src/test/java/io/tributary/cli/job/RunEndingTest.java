@@ -5,9 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tributary.common.job.JobSpec;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.DataCoverage;
+import io.tributary.coordinator.job.JobNote;
+import io.tributary.coordinator.ledger.JobState;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class RunEndingTest {
@@ -38,7 +42,9 @@ class RunEndingTest {
     ending.warning("twice");
     ending.outcome("weights", "completed", 1, null);
     ending.scores(JobSpec.fromYaml(REGRESSION), 0.5, 0.0, null);
-    ending.remark(DataCoverage.appended("A note.", List.of("early", "twice", "last")));
+    ending.remark(
+        JobNote.appended(
+            "A note.", Stream.of("early", "twice", "last").map(JobNote::warning).toList()));
     assertThat(lines())
         .containsExactly(
             "job weights completed after 1 round",
@@ -86,7 +92,8 @@ class RunEndingTest {
     DataCoverage coverage =
         new DataCoverage(JobSpec.fromYaml(REGRESSION + "update: {max-weight: 50}"));
     coverage.addSite("north", 100);
-    assertThat(coverage.planned()).get().matches(DataCoverage::isPlan);
-    assertThat(coverage.cutWeights()).get().matches(note -> !DataCoverage.isPlan(note));
+    assertThat(coverage.notes(JobState.RUNNING, Optional::empty))
+        .extracting(JobNote::kind)
+        .containsExactly(JobNote.Kind.PLAN, JobNote.Kind.WARNING);
   }
 }

@@ -33,12 +33,6 @@ public final class BestRound {
   /** Begins each line of a remark that is a warning. */
   public static final String WARNING = "warning: ";
 
-  /** Begins the note on the checkpoint that a job has kept. */
-  public static final String KEPT = "The job kept its best checkpoint: ";
-
-  /** Begins the note that compares a model with the one that its job has continued. */
-  public static final String COMPARED = "Compared with the model that it continues, ";
-
   private final JobSpec job;
   private final Convergence convergence;
   private final Set<String> inHead = new HashSet<>(); // the sites of all solves
@@ -228,12 +222,12 @@ public final class BestRound {
   }
 
   /** Says that a model is the best checkpoint, if it is, and how it was chosen. */
-  public List<String> notesOn(String digest) {
+  public List<JobNote> notesOn(String digest) {
     if (best == null || job.rounds() == 0 || !best.modelDigest().equals(digest)) {
       return List.of();
     }
     String kept =
-        KEPT
+        "The job kept its best checkpoint: "
             + (best.round() > 0
                 ? "round " + best.round()
                 : best.outcome().equals(Exchanges.SOLVED)
@@ -244,7 +238,8 @@ public final class BestRound {
                 ? " In balanced rounds each site counts alike, and with exact answers a later round wins unless clearly fewer are right."
                 : "");
     return Stream.concat(
-            Stream.of(kept), otherScorers().map(how -> "Note that " + how + ".").stream())
+            Stream.of(JobNote.result(kept)),
+            otherScorers().map(how -> JobNote.warning("Note that " + how + ".")).stream())
         .toList();
   }
 

@@ -12,6 +12,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.KebabCase;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.program.Trait;
+import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.round.Attendance;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -86,6 +87,23 @@ public final class DataCoverage {
     rounds++;
   }
 
+  /** Says what a job in this state will read, or has left unread. */
+  public List<JobNote> notes(JobState state, Supplier<Optional<StatedJob>> stated) {
+    List<JobNote> notes = new ArrayList<>();
+    if (state == JobState.QUEUED) {
+      openRounds(stated).map(JobNote::plan).ifPresent(notes::add);
+    } else {
+      longRounds(stated).map(JobNote::warning).ifPresent(notes::add);
+    }
+    if (state.isEnded()) {
+      shortfalls().stream().map(JobNote::warning).forEach(notes::add);
+    } else {
+      planned().map(JobNote::plan).ifPresent(notes::add);
+      cutWeights().map(JobNote::warning).ifPresent(notes::add);
+    }
+    return notes;
+  }
+
   /** An external trainer draws its own batches. */
   private boolean applies() {
     return job.rounds() > 0 && job.analysis() == null && job.model().external() == null;
@@ -151,22 +169,9 @@ public final class DataCoverage {
         "The rounds are long, because the largest site did not tell its size before the start, or a site's policy allows no more rounds. See Large sites in docs/how-to/fine-tuning.md.");
   }
 
-  /** Whether a note on a job is one of {@link #planned}, which inform and do not warn. */
-  public static boolean isPlan(String note) {
-    return Stream.of(
-            Forecast.BEGINNING,
-            "The job makes ",
-            "The job reads ",
-            "In each of its rounds",
-            "Over all rounds")
-        .anyMatch(note::startsWith);
-  }
-
-  /** Whether a job's note is a warning, and no plan or result. */
+  /** For callers that have only a note's text. */
   public static boolean isWarning(String note) {
-    return !isPlan(note)
-        && !note.startsWith(BestRound.KEPT)
-        && !note.startsWith(BestRound.COMPARED);
+    return JobNote.ofOlder(note).isWarning();
   }
 
   private String encoded() {
@@ -363,13 +368,8 @@ public final class DataCoverage {
     return count == 1 ? "once" : count + " times";
   }
 
-  /** Appends warnings to a summary's remark, which is null if there is nothing to say. */
-  public static @Nullable String appended(@Nullable String remark, List<String> warnings) {
-    return Stream.concat(
-            Stream.ofNullable(remark),
-            warnings.stream()
-                .map(text -> text.startsWith(BestRound.COMPARED) ? text : BestRound.WARNING + text))
-        .reduce((one, other) -> one + "\n" + other)
-        .orElse(null);
+  /** For callers that have only the notes' texts. */
+  public static @Nullable String appended(@Nullable String remark, List<String> notes) {
+    return JobNote.appended(remark, notes.stream().map(JobNote::ofOlder).toList());
   }
 }

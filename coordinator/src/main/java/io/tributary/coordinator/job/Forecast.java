@@ -16,7 +16,6 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class Forecast {
-  static final String BEGINNING = "The job will take ";
 
   private static final long MEASURED_MILLIS = 10_000;
 
@@ -61,10 +60,8 @@ public final class Forecast {
     toldSeconds = seconds;
     sentence =
         Optional.of(
-            BEGINNING
-                + "roughly %s of computing, at the pace of %s. To shorten it, %s."
-                    .formatted(
-                        Durations.roughly(Math.round(seconds)), site, advice(secondsOfPass)));
+            "The job will take roughly %s of computing, at the pace of %s. To shorten it, %s."
+                .formatted(Durations.roughly(Math.round(seconds)), site, advice(secondsOfPass)));
     return sentence;
   }
 

@@ -1,6 +1,7 @@
 package io.tributary.coordinator.job;
 
 import io.tributary.coordinator.round.Attendance;
+import io.tributary.coordinator.round.SiteState.Late;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -30,7 +31,7 @@ final class LateSites {
       // Over-selection leaves sites out by design.
       if (site.state().equals("late")
           && site.reason() != null
-          && !site.reason().contains("the round had its")) {
+          && new Late(site.reason()).cause() != Late.Cause.ENOUGH_UPDATES) {
         missedRounds.merge(site.site(), 1, Integer::sum);
         reasons.putIfAbsent(site.site(), site.reason()); // later ones follow from the first
       }
@@ -60,7 +61,8 @@ final class LateSites {
             .formatted(
                 share,
                 Attendance.listed(reasons),
-                reasons.values().stream().anyMatch(why -> why.contains("deadline"))
+                reasons.values().stream()
+                        .anyMatch(why -> new Late(why).cause() == Late.Cause.DEADLINE)
                     ? " Without round.deadline-millis, a round waits for every site that makes progress."
                     : ""));
   }

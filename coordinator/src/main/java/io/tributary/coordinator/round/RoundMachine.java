@@ -419,10 +419,10 @@ public final class RoundMachine {
     Roster next = roster;
     String closing;
     if (durable >= plan.cohort()) {
-      closing = "the round had its " + (durable == 1 ? "update" : durable + " updates");
+      closing = SiteState.Late.HAD_ENOUGH + " " + (durable == 1 ? "update" : durable + " updates");
     } else if (overdue) {
       closing =
-          plan.overtime().passed("deadline", plan.deadlineMillis(), elapsedMillis)
+          plan.overtime().passed(SiteState.Late.DEADLINE, plan.deadlineMillis(), elapsedMillis)
               + ", and "
               + arrived(durable);
       next = overdue(roster, tasks, effects);

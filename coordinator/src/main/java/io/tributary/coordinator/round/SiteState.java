@@ -77,7 +77,25 @@ public sealed interface SiteState {
   record Dropped(String reason) implements SiteState {}
 
   /** The site was still at work when the round closed without it. */
-  record Late(String reason) implements SiteState {}
+  record Late(String reason) implements SiteState {
+    /** Why the round went on without the site. */
+    public enum Cause {
+      ENOUGH_UPDATES,
+      DEADLINE,
+      OTHER
+    }
+
+    static final String HAD_ENOUGH = "the round had its";
+    static final String DEADLINE = "deadline";
+
+    /** Ledgers and records store only the reason, so the words above must never change. */
+    public Cause cause() {
+      if (reason.contains(HAD_ENOUGH)) {
+        return Cause.ENOUGH_UPDATES;
+      }
+      return reason.contains(DEADLINE) ? Cause.DEADLINE : Cause.OTHER;
+    }
+  }
 
   /** The site refused the task or was ejected, or its result failed a check. */
   record Refused(Cause cause, String reason) implements SiteState {

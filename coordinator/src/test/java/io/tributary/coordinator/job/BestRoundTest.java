@@ -91,8 +91,9 @@ class BestRoundTest {
     BestRound best = new BestRound(JOB, List.of(round(1, 2, 2, 2), round(2, 1, 1), round(3, 3, 3)));
     String change = "different sites scored round 1 (3 of them) and round 2 (2)";
     assertThat(best.remark(true)).contains(change);
-    assertThat(best.notesOn("model 2")).last().asString().contains(change);
+    assertThat(best.notesOn("model 2")).map(JobNote::text).last().asString().contains(change);
     assertThat(new BestRound(JOB, List.of(round(1, 1), round(2, 2))).notesOn("model 1"))
+        .map(JobNote::text)
         .containsExactly(
             "The job kept its best checkpoint: round 1. Later rounds are not in the model.");
   }

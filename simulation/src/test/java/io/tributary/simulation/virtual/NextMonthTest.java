@@ -23,7 +23,6 @@ import io.tributary.common.model.ModelDescription;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.Json;
 import io.tributary.coordinator.internal.views.JobHistories;
-import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.ModelRow;
 import io.tributary.coordinator.store.StoredFallbacks;
@@ -133,7 +132,7 @@ class NextMonthTest extends Consortium {
         .isEqualTo(way.matches("directory|.*clone"));
     assertThat(notes("next"))
         .contains(
-            BestRound.COMPARED + "the accuracy went",
+            "Compared with the model that it continues, the accuracy went",
             "keeps them from the earlier one, but the job could not check that: z.")
         .doesNotContain("has not learned");
     assertThat(Histories.of(model("next")).jobs())

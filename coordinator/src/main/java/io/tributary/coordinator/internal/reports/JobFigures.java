@@ -33,8 +33,8 @@ import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.coordinator.internal.views.SiteShares;
 import io.tributary.coordinator.job.AnswerShares;
 import io.tributary.coordinator.job.BestRound;
-import io.tributary.coordinator.job.DataCoverage;
 import io.tributary.coordinator.job.JobMasks;
+import io.tributary.coordinator.job.JobNote;
 import io.tributary.coordinator.job.PrivateResults;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobRow;
@@ -243,14 +243,14 @@ public final class JobFigures {
             new Sheet.Prose("Share of weight", Look.PLAIN, List.of(SiteShares.legend(job))));
   }
 
-  public static List<Section> notes(List<String> notes) {
+  public static List<Section> notes(List<JobNote> notes) {
     return notes.isEmpty()
         ? List.of()
         : List.of(
             new Sheet.Prose(
                 "Notes",
-                notes.stream().anyMatch(DataCoverage::isWarning) ? Look.WARN : Look.PLAIN,
-                notes));
+                notes.stream().anyMatch(JobNote::isWarning) ? Look.WARN : Look.PLAIN,
+                notes.stream().map(JobNote::text).toList()));
   }
 
   static List<Section> answers(Optional<RoundRecord> kept) {

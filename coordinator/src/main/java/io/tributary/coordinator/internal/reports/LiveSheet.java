@@ -116,7 +116,7 @@ public final class LiveSheet {
     }
     Optional<Section> wait = JobWaits.of(view, status, all);
     List<Section> sections = new ArrayList<>(List.of(head(view, status, wait.isPresent())));
-    sections.addAll(JobFigures.notes(details.notes()));
+    sections.addAll(JobFigures.notes(JobViews.notesIn(details)));
     wait.or(() -> JobWaits.absent(view)).ifPresent(sections::add);
     sections.addAll(conclusion(view));
     JobCharts.columnTable(history).ifPresent(sections::add);

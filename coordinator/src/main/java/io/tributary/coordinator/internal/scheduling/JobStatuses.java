@@ -94,23 +94,17 @@ final class JobStatuses {
 
   JobDetails details(String name) {
     JobRow job = views.named(name);
-    JobDetails stored = views.details(job, withAbsent(views.of(job)), statusOf(job));
+    Optional<String> forecast =
+        active
+            .find(job.runId())
+            .filter(any -> !job.state().isEnded())
+            .flatMap(live -> live.runner().forecast());
+    JobDetails stored = views.details(job, withAbsent(views.of(job)), statusOf(job), forecast);
     JobDetails validation = stored.externalValidation();
-    JobDetails details = // only this process knows whom a job waits for
-        validation != null && active.find(validation.job().runId()).isPresent()
-            ? Kinds.with(stored, "external-validation", details(validation.job().job()))
-            : stored;
-    return active
-        .find(job.runId())
-        .filter(any -> !job.state().isEnded())
-        .flatMap(live -> live.runner().forecast())
-        .map(
-            forecast ->
-                Kinds.with(
-                    details,
-                    "notes",
-                    Stream.concat(Stream.of(forecast), details.notes().stream()).toList()))
-        .orElse(details);
+    // Only this process knows whom a job waits for.
+    return validation != null && active.find(validation.job().runId()).isPresent()
+        ? Kinds.with(stored, "external-validation", details(validation.job().job()))
+        : stored;
   }
 
   /** Of the oldest job at work, or else of the newest job. */

@@ -2,7 +2,6 @@ package io.tributary.coordinator.internal.views;
 
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.ScoreWords;
-import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.RoundRecord;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -33,7 +32,7 @@ final class ContinuedScores {
     }
     changes.add(change(job.protectsRecords() ? "noisy loss" : "loss", loss(old), loss(now)));
     return Optional.of(
-        BestRound.COMPARED
+        "Compared with the model that it continues, "
             + String.join(" and ", changes)
             + (whole
                 ? ", on this job's validation records."

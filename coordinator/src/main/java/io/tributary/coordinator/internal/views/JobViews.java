@@ -7,6 +7,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.job.internal.ValidationJob;
+import io.tributary.common.model.KebabCase;
 import io.tributary.common.store.Json;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.TaskId;
@@ -15,6 +16,7 @@ import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.BoundedSites;
 import io.tributary.coordinator.job.DataCoverage;
+import io.tributary.coordinator.job.JobNote;
 import io.tributary.coordinator.job.JobRounds;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.JobSummary;
@@ -43,6 +45,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -62,9 +65,9 @@ public final class JobViews {
   private final Map<String, String> bestDigests = new ConcurrentHashMap<>();
 
   private final Map<String, JobSites> endedSites = new ConcurrentHashMap<>();
-  private final Map<String, List<String>> endedNotes = new ConcurrentHashMap<>();
+  private final Map<String, List<JobNote>> endedNotes = new ConcurrentHashMap<>();
   private final Map<String, SiteShares> shares = Collections.synchronizedMap(new NewestMap<>(64));
-  private final Map<String, List<String>> checkpointNotes =
+  private final Map<String, List<JobNote>> checkpointNotes =
       Collections.synchronizedMap(new NewestMap<>(64));
   private final Map<JobRow, List<String>> methodNotes =
       Collections.synchronizedMap(new NewestMap<>(16));
@@ -133,12 +136,30 @@ public final class JobViews {
 
   /** Adds the notes and contributors to a job's view and status. */
   public JobDetails details(JobRow row, JobView view, JobStatus status) {
+    return details(row, view, status, Optional.empty());
+  }
+
+  /** The same with the forecast of a running job as the first note. */
+  public JobDetails details(JobRow row, JobView view, JobStatus status, Optional<String> forecast) {
+    List<JobNote> notes = new ArrayList<>(forecast.map(JobNote::plan).stream().toList());
+    notes.addAll(notesWithCheckpoint(row, status::history));
     return new JobDetails(
         view,
         status,
-        notesWithCheckpoint(row, status::history),
+        notes.stream().map(JobNote::text).toList(),
         contributors(row, status.history()),
-        validation(row, view).orElse(null));
+        validation(row, view).orElse(null),
+        notes.stream().map(note -> KebabCase.of(note.kind())).toList());
+  }
+
+  /** Returns a job's notes with their kinds, which an older coordinator does not send. */
+  public static List<JobNote> notesIn(JobDetails job) {
+    List<String> texts = job.notes();
+    return job.noteKinds().size() != texts.size()
+        ? texts.stream().map(JobNote::ofOlder).toList()
+        : IntStream.range(0, texts.size())
+            .mapToObj(i -> JobNote.of(job.noteKinds().get(i), texts.get(i)))
+            .toList();
   }
 
   /** Returns the job that scores a job's model at its validation sites, once there is one. */
@@ -152,15 +173,15 @@ public final class JobViews {
   }
 
   /** Returns {@link #notes} after those on the kept checkpoint, which a summary names by itself. */
-  public List<String> notesWithCheckpoint(JobRow row, Supplier<List<RoundRecord>> recent) {
+  public List<JobNote> notesWithCheckpoint(JobRow row, Supplier<List<RoundRecord>> recent) {
     String best = keepsBest(row) ? keptDigest(row, ledger.head(row.runId())) : null;
-    List<String> checkpoint =
+    List<JobNote> checkpoint =
         best == null
             ? List.of()
             : checkpointNotes.computeIfAbsent(
                 row.runId() + " " + best,
                 any -> new BestRound(row.spec(), records(ledger, row)).notesOn(best));
-    return Stream.concat(checkpoint.stream(), notes(row, recent).stream()).toList();
+    return Stream.concat(checkpoint.stream(), typedNotes(row, recent).stream()).toList();
   }
 
   /** Returns each site's part in a job's model, given the job's newest records. */
@@ -200,18 +221,22 @@ public final class JobViews {
    *
    * @param recent gives the newest records of a job that goes on
    */
-  public List<String> notes(JobRow row, Supplier<List<RoundRecord>> recent) {
+  public List<JobNote> typedNotes(JobRow row, Supplier<List<RoundRecord>> recent) {
     if (endedNotes.size() > MAX_LISTED) {
       endedNotes.clear();
     }
-    List<String> ofJob =
+    List<JobNote> ofJob =
         row.state().isEnded()
             ? endedNotes.computeIfAbsent(row.runId(), any -> notesOf(row, records(ledger, row)))
             : notesOf(row, recent.get());
-    return Stream.concat(modelNotes.of(row, recent).notes().stream(), ofJob.stream()).toList();
+    return Stream.concat(modelNotes.of(row, recent).all().stream(), ofJob.stream()).toList();
   }
 
-  private List<String> notesOf(JobRow row, List<RoundRecord> records) {
+  public List<String> notes(JobRow row, Supplier<List<RoundRecord>> recent) {
+    return typedNotes(row, recent).stream().map(JobNote::text).toList();
+  }
+
+  private List<JobNote> notesOf(JobRow row, List<RoundRecord> records) {
     DataCoverage coverage = new DataCoverage(row.spec());
     records.forEach(coverage::add);
     StoredFallbacks stored = new StoredFallbacks(home);
@@ -221,19 +246,10 @@ public final class JobViews {
             any ->
                 JobMethod.warnings(
                     stored.stated(row).orElseGet(() -> StatedJob.copyOf(row.spec())), row.spec()));
-    return Stream.concat(
-            Stream.of(
-                    stored.note(row).stream(),
-                    method.stream(),
-                    (row.state() == JobState.QUEUED
-                            ? coverage.openRounds(() -> stored.stated(row))
-                            : coverage.longRounds(() -> stored.stated(row)))
-                        .stream())
-                .flatMap(notes -> notes),
-            row.state().isEnded()
-                ? coverage.shortfalls().stream()
-                : Stream.concat(coverage.planned().stream(), coverage.cutWeights().stream()))
-        .toList();
+    List<JobNote> notes = new ArrayList<>(stored.note(row).map(JobNote::ofOlder).stream().toList());
+    method.stream().map(JobNote::warning).forEach(notes::add);
+    notes.addAll(coverage.notes(row.state(), () -> stored.stated(row)));
+    return notes;
   }
 
   /** Who takes part in a job, or took part. */

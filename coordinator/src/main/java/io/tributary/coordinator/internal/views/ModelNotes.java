@@ -10,6 +10,7 @@ import io.tributary.common.job.internal.JobClasses;
 import io.tributary.common.program.Trait;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.job.BestRound;
+import io.tributary.coordinator.job.JobNote;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.Ledger;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -37,7 +39,11 @@ public final class ModelNotes {
   private final Map<List<Object>, Found> known = Collections.synchronizedMap(new NewestMap<>(64));
 
   /** The notes, and the sites of an ended job that sent something which is not in its model. */
-  public record Found(List<String> notes, List<String> discarded) {}
+  public record Found(List<JobNote> all, List<String> discarded) {
+    public List<String> notes() {
+      return all.stream().map(JobNote::text).toList();
+    }
+  }
 
   public ModelNotes(Ledger ledger, Path home) {
     this.ledger = ledger;
@@ -63,32 +69,36 @@ public final class ModelNotes {
     try {
       return known.computeIfAbsent(key, any -> read(job, newest));
     } catch (UserErrorException e) {
-      return new Found(List.of("The model's history is not known: " + e.getMessage()), List.of());
+      return new Found(
+          List.of(JobNote.warning("The model's history is not known: " + e.getMessage())),
+          List.of());
     }
   }
 
   private Found read(JobRow job, Optional<RoundRecord> newest) {
-    List<String> notes = new ArrayList<>(sentLabels(job).stream().toList());
-    mixedSeeds(job).ifPresent(notes::add);
+    List<JobNote> notes = new ArrayList<>();
+    Consumer<String> warn = text -> notes.add(JobNote.warning(text));
+    sentLabels(job).ifPresent(warn);
+    mixedSeeds(job).ifPresent(warn);
     HistoryFile file =
         job.state().isEnded() && ModelHistory.trains(job.spec())
             ? histories.current(job).orElse(null)
             : null;
     if (file == null) {
       if (ModelHistory.isKeptFor(job.spec())) {
-        notes.addAll(
-            histories
-                .soFar(
-                    job,
-                    job.spec().rounds() == 0
-                        ? JobViews.records(ledger, job).stream().findFirst()
-                        : newest)
-                .warnings());
+        histories
+            .soFar(
+                job,
+                job.spec().rounds() == 0
+                    ? JobViews.records(ledger, job).stream().findFirst()
+                    : newest)
+            .warnings()
+            .forEach(warn);
       }
       return new Found(notes, List.of());
     }
-    comparison(job, file).ifPresent(notes::add);
-    notes.addAll(file.history().warnings());
+    comparison(job, file).map(JobNote::result).ifPresent(notes::add);
+    file.history().warnings().forEach(warn);
     Set<String> inModel =
         file.history()
             .lastJob()
@@ -103,10 +113,10 @@ public final class ModelNotes {
             .sorted()
             .toList();
     if (!discarded.isEmpty() && inModel.isEmpty() && keptInitialModel(job)) {
-      notes.add(
+      warn.accept(
           "The job has not changed the model, because no round had a better validation loss than the initial model. Give the sites more records, lower local.learning-rate, or state `keep: last`.");
     } else if (!discarded.isEmpty()) {
-      notes.add(
+      warn.accept(
           "These sites sent sums or updates that were discarded, so they have not trained the model: "
               + Attendance.names(discarded)
               + ".");

@@ -1,0 +1,77 @@
+package io.tributary.coordinator.job;
+
+import io.tributary.common.model.KebabCase;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** A sentence about a job. Its source gives it a kind, by which views show it. */
+@NullMarked
+public record JobNote(Kind kind, String text) {
+  /** The names travel in a job's JSON. */
+  public enum Kind {
+    /** What the job is going to do. */
+    PLAN,
+    /** What has come of it. */
+    RESULT,
+    WARNING
+  }
+
+  // These are the words of released versions. They do not follow changes to today's sentences.
+  private static final Pattern OLDER_PLAN =
+      Pattern.compile("The job (will take|makes|reads) |In each of its rounds|Over all rounds");
+  private static final Pattern OLDER_RESULT =
+      Pattern.compile(
+          "The job kept its best checkpoint: |Compared with the model that it continues, ");
+
+  public static JobNote plan(String text) {
+    return new JobNote(Kind.PLAN, text);
+  }
+
+  public static JobNote result(String text) {
+    return new JobNote(Kind.RESULT, text);
+  }
+
+  public static JobNote warning(String text) {
+    return new JobNote(Kind.WARNING, text);
+  }
+
+  /** Reads a note that was stored or sent without its kind. */
+  public static JobNote ofOlder(String text) {
+    if (OLDER_PLAN.matcher(text).lookingAt()) {
+      return plan(text);
+    }
+    return OLDER_RESULT.matcher(text).lookingAt() ? result(text) : warning(text);
+  }
+
+  /** Reads a note from JSON. A kind that only a newer coordinator knows counts as a warning. */
+  public static JobNote of(String kind, String text) {
+    return new JobNote(
+        Stream.of(Kind.values())
+            .filter(each -> KebabCase.of(each).equals(kind))
+            .findAny()
+            .orElse(Kind.WARNING),
+        text);
+  }
+
+  public boolean isWarning() {
+    return kind == Kind.WARNING;
+  }
+
+  /** Returns the note as a terminal shows it. */
+  public String line() {
+    return isWarning() ? BestRound.WARNING + text : text;
+  }
+
+  /** Appends notes to a summary's remark, which is null if there is nothing to say. */
+  public static @Nullable String appended(@Nullable String remark, List<JobNote> notes) {
+    return Stream.concat(
+            Stream.ofNullable(remark),
+            notes.stream()
+                .map(note -> note.kind == Kind.RESULT ? note.text : BestRound.WARNING + note.text))
+        .reduce((one, other) -> one + "\n" + other)
+        .orElse(null);
+  }
+}
