@@ -1,7 +1,6 @@
 package io.tributary.coordinator.job;
 
 import io.tributary.common.config.Kinds;
-import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.RoundRules;
@@ -34,9 +33,6 @@ import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.SortedSet;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -79,19 +75,13 @@ public final class JobRunner {
   private final TaskMessages messages;
   private final JobInbox inbox;
   final RoundPlans plans;
-  private final RoundZero roundZero;
+  private final AwaitedSites sites;
   private final RoundHistory history;
   private final BoundedSites bounded;
   private final JobReporter reporter;
-  private final SortedSet<SiteName> connected = new TreeSet<>();
   private final CompletableFuture<JobSummary> done = new CompletableFuture<>();
   private Optional<Phase> open = Optional.empty();
   private Optional<Halt> halt = Optional.empty();
-  private Runnable cancelGathering; // while named members are waited for; else null
-
-  private final SortedMap<SiteName, String> absent = new TreeMap<>(); // by their own word, and why
-
-  private Runnable afterHold; // while the job waits for further sites; else null
   private TestData test; // null but in a simulation
 
   // ---- what people are told ----
@@ -155,7 +145,17 @@ public final class JobRunner {
     this.reporter = new JobReporter(context, history, bounded, context.now());
     this.inbox = new JobInbox(context, answers, messages, () -> open);
     this.plans = new RoundPlans(context, history);
-    this.roundZero = new RoundZero(context, history, connected, absent, this::isHalted);
+    this.sites = new AwaitedSites(context, history, plans, inbox, new OwnPhases());
+  }
+
+  /** Tells and changes whom the job waits for. */
+  public AwaitedSites sites() {
+    return sites;
+  }
+
+  /** See {@link AwaitedSites#startWithout}. */
+  public void startWithout(int count) {
+    sites.startWithout(count);
   }
 
   /**
@@ -202,7 +202,7 @@ public final class JobRunner {
 
   /** A site connected. */
   public void siteConnected(SiteName site) {
-    connected.add(site);
+    sites.connected.add(site);
     inbox.forget(site);
     messages.connected(site);
     open.ifPresent(phase -> phase.connected(site));
@@ -210,128 +210,13 @@ public final class JobRunner {
     if (!done.isDone()) {
       sendNewestEntry(site);
     }
-    if (cancelGathering != null && roundZero.missingMembers().isEmpty() && !isHalted()) {
-      cancelGathering.run();
-      cancelGathering = null;
-      evaluateInitial(head.orElseThrow());
-    }
-  }
-
-  /**
-   * A site has said why it takes no task now; null if it takes them again. The start waits for it
-   * only if the quorum needs it.
-   */
-  public void absent(SiteName site, String why) {
-    absent.compute(site, (any, before) -> why);
-    startWithout(absent.size());
-  }
-
-  /** Lets the first evaluation begin without so many sites of the cohort, if the quorum allows. */
-  public void startWithout(int sites) {
-    if (sites > roundZero.maxAbsent) {
-      roundZero.maxAbsent = sites;
-      gatherAnew();
-    }
-  }
-
-  /**
-   * Ends a {@link Hold}. The next step gathers so many sites, which may be busy with another job.
-   */
-  public void release(int sites) {
-    Runnable next = afterHold;
-    afterHold = null;
-    if (next != null && !isHalted()) {
-      roundZero.expected = sites;
-      plans.expected = sites;
-      next.run();
-    }
-  }
-
-  /** Some of the sites that a release has counted on are gone again. */
-  public void expectAtMost(int sites) {
-    if (sites < roundZero.expected) {
-      roundZero.expected = sites;
-      gatherAnew();
-    }
-  }
-
-  private boolean isHeld(Optional<Set<SiteName>> asked, Runnable then) {
-    afterHold = then;
-    if (isHalted() || !context.gateway().holds(new Hold(asked, history.classes::lackingAt))) {
-      afterHold = null;
-      return false;
-    }
-    inbox.isAnswering = true;
-    context.gateway().needChanged();
-    return true;
-  }
-
-  /** Lets a job that only evaluates do with fewer sites than its quorum. */
-  public void settleFor(int sites) {
-    roundZero.quorum = sites;
-    roundZero.maxAbsent = context.spec().round().cohort();
-    gatherAnew();
-  }
-
-  private void gatherAnew() {
-    if (isGatheringCohort()) {
-      open.get().abandon();
-      open = Optional.empty();
-      evaluateInitial(head.orElseThrow());
-    }
-  }
-
-  /** Whether the job waits for its whole cohort before the first evaluation. */
-  public boolean isGatheringCohort() {
-    return round == 0
-        && !isHalted()
-        && open.map(Phase::state).orElse(null) instanceof EvaluationState.Gathering;
-  }
-
-  /** Whether the job's next step cannot begin until more sites are there. */
-  public boolean awaitsSites(int connectedSites) {
-    return !isHalted()
-        && (cancelGathering != null
-            || (state == ShownState.STARTING && connectedSites < roundZero.quorum)
-            || open.flatMap(Phase::waiting).isPresent()
-            || open.map(Phase::state).orElse(null) instanceof EvaluationState.Gathering);
-  }
-
-  /** Returns the sites that the open round needs, or else the next one. */
-  public SiteNeed need() {
-    if (isHalted() || (open.isEmpty() && cancelGathering == null && afterHold == null)) {
-      return SiteNeed.NONE;
-    }
-    if (roundDriver().isPresent()) {
-      return roundDriver().get().need();
-    }
-    if (round > 0
-        && (jobRound() >= context.spec().rounds() || history.best().whyEnough() != null)) {
-      return SiteNeed.NONE;
-    }
-    Set<SiteName> members =
-        round == 0 && context.masks().isPresent()
-            ? Set.copyOf(JobMasks.named(context.spec()))
-            : Set.of();
-    return new SiteNeed(
-        roundZero.quorum, site -> true, history.frozen().refusing(), members, members.size());
-  }
-
-  /** Whether nothing but another site can move the job: no task is open, and no attempt is due. */
-  public boolean onlyWaits() {
-    return open.map(Phase::state)
-        .map(
-            now ->
-                now instanceof RoundState.Waiting
-                    || now instanceof RoundState.Opening
-                    || now instanceof EvaluationState.Gathering)
-        .orElse(cancelGathering != null || afterHold != null);
+    sites.beginIfMembersAreHere();
   }
 
   /** A site has declined the whole job; its open task ends at once. */
   public void declined(SiteName site, String why) {
-    roundZero.declines.put(site, why);
-    connected.remove(site); // or a phase that begins within this step would draw it
+    sites.roundZero.declines.put(site, why);
+    sites.connected.remove(site); // or a phase that begins within this step would draw it
     open.ifPresent(phase -> phase.declined(site, why));
   }
 
@@ -344,7 +229,7 @@ public final class JobRunner {
 
   /** Lets a round that waits for sites ask one again whose task has failed. */
   public void askAgain(SiteName site) {
-    if (connected.contains(site) && onlyWaits()) {
+    if (sites.connected.contains(site) && sites.onlyWaits()) {
       roundDriver().ifPresent(driver -> driver.connected(site));
     }
   }
@@ -371,13 +256,6 @@ public final class JobRunner {
     return context.forecast().sentence();
   }
 
-  /** Who is absent, and why, for people. */
-  public Optional<String> absence() {
-    return absent.isEmpty() || isHalted() || state == ShownState.STARTING
-        ? Optional.empty()
-        : Optional.of(OneLine.of("goes on without " + roundZero.absentSites()));
-  }
-
   /** A site connected, whichever job it works for: openings are no tasks. */
   public void memberConnected(SiteName site) {
     roundDriver().flatMap(RoundDriver::opening).ifPresent(opening -> opening.connected(site));
@@ -399,7 +277,7 @@ public final class JobRunner {
 
   /** A site's connection is gone, and with it what it said and was not answered. */
   public void siteDisconnected(SiteName site) {
-    connected.remove(site);
+    sites.connected.remove(site);
     inbox.forget(site);
     open.ifPresent(phase -> phase.disconnected(site));
   }
@@ -490,7 +368,7 @@ public final class JobRunner {
   public boolean worksFor(SiteName site) {
     return open.map(phase -> phase.state().tasks().get(site))
         .map(task -> task.state().isWorking())
-        .orElse(open.isEmpty() && afterHold == null);
+        .orElse(open.isEmpty() && !sites.isOnHold());
   }
 
   // ---- one phase after the other, from wherever the ledger says that the job stands ----
@@ -515,7 +393,7 @@ public final class JobRunner {
     head = Optional.of(model);
     history.classes.published(model);
     newestEntry = answers.entries(context.runId(), model.round(), 1);
-    connected.forEach(this::sendNewestEntry);
+    sites.connected.forEach(this::sendNewestEntry);
   }
 
   private void sendNewestEntry(SiteName site) {
@@ -589,9 +467,7 @@ public final class JobRunner {
   }
 
   private void evaluateInitial(ModelReference initial) {
-    if (!roundZero.missingMembers().isEmpty()) {
-      inbox.isAnswering = true;
-      cancelGathering = roundZero.awaitMembers(why -> end(JobState.FAILED, why));
+    if (sites.awaitsMembers(why -> end(JobState.FAILED, why))) {
       return;
     }
     history.start();
@@ -602,13 +478,17 @@ public final class JobRunner {
     }
     evaluate(
         plans.evaluation(
-            0, roundZero.wantedSites(), context.spec().round().startWaitMillis(), Optional.empty()),
+            0,
+            sites.roundZero.wantedSites(),
+            context.spec().round().startWaitMillis(),
+            Optional.empty()),
         initial,
         finished -> {
-          if (isHeld(Optional.of(RoundZero.answering(finished)), () -> evaluateInitial(initial))) {
+          if (sites.isHeld(
+              Optional.of(RoundZero.answering(finished)), () -> evaluateInitial(initial))) {
             return;
           }
-          RoundZero.Outcome outcome = roundZero.conclude(initial, finished);
+          RoundZero.Outcome outcome = sites.roundZero.conclude(initial, finished);
           switch (outcome.next()) {
             case GO_ON -> nextRound();
             case REPEAT -> evaluateInitial(initial);
@@ -652,7 +532,7 @@ public final class JobRunner {
         || history.best().whyEnough() != null) {
       finish(base);
     } else if (!context.program().isOpenToClasses(base.next(), base.untrained().isPresent())
-        || !isHeld(Optional.empty(), this::nextRound)) {
+        || !sites.isHeld(Optional.empty(), this::nextRound)) {
       round = base.round() + 1;
       if (base.round() == 0 || base.isResult()) {
         history.start();
@@ -668,7 +548,8 @@ public final class JobRunner {
             .masks()
             .get()
             .found(
-                context.crash(), site -> history.frozen().admits(site) && !roundZero.hasLeft(site));
+                context.crash(),
+                site -> history.frozen().admits(site) && !sites.roundZero.hasLeft(site));
       }
     } catch (StatementException e) {
       end(JobState.FAILED, e.getMessage());
@@ -676,7 +557,8 @@ public final class JobRunner {
     }
     state = ShownState.TRAINING;
     Optional<Set<SiteName>> chosen = plans.sites(base);
-    RoundPlan plan = plans.round(base.next(), chosen, recovered, connected, absent.size());
+    RoundPlan plan =
+        plans.round(base.next(), chosen, recovered, sites.connected, sites.absent.size());
     open(
         new RoundDriver(
             context, messages, plan, chosen, base, recovered, history, this::roundEnded));
@@ -684,7 +566,7 @@ public final class JobRunner {
 
   private void open(Phase next) {
     open = Optional.of(next);
-    next.begin(new TreeSet<>(connected));
+    next.begin(new TreeSet<>(sites.connected));
     inbox.release();
   }
 
@@ -913,13 +795,47 @@ public final class JobRunner {
     return reporter.status(
         new JobReporter.Position(
             state,
-            absence().orElse(reason),
+            sites.absence().orElse(reason),
             jobRound(),
             stageInWork().filter(any -> !done.isDone()),
             open,
             head,
-            connected,
-            absent,
-            cancelGathering != null && !isHalted() ? roundZero.missingMembers() : List.of()));
+            sites.connected,
+            sites.absent,
+            sites.members()));
+  }
+
+  private final class OwnPhases implements AwaitedSites.Phases {
+    @Override
+    public Optional<Phase> open() {
+      return open;
+    }
+
+    @Override
+    public boolean isStarting() {
+      return state == ShownState.STARTING;
+    }
+
+    @Override
+    public boolean isHalted() {
+      return JobRunner.this.isHalted();
+    }
+
+    @Override
+    public int sequence() {
+      return round;
+    }
+
+    @Override
+    public boolean hasRoundsLeft() {
+      return jobRound() < context.spec().rounds() && history.best().whyEnough() == null;
+    }
+
+    @Override
+    public void beginAnew() {
+      open.ifPresent(Phase::abandon);
+      open = Optional.empty();
+      evaluateInitial(head.orElseThrow());
+    }
   }
 }

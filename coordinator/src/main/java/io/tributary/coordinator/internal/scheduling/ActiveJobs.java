@@ -540,7 +540,7 @@ final class ActiveJobs {
                     job.wait.stopsClock()
                         || (leases.isHeldUp(job.runId())
                             && !job.runner.isOpening()
-                            && !(job.wait.stepsAside() && !job.runner.onlyWaits()))));
+                            && !(job.wait.stepsAside() && !job.runner.sites().onlyWaits()))));
     watchTurn();
   }
 
@@ -693,7 +693,7 @@ final class ActiveJobs {
     } else if (!available) {
       job.runner.postponed(site);
     }
-    job.runner.absent(site, available ? null : answer.reason());
+    job.runner.sites().absent(site, available ? null : answer.reason());
   }
 
   /** Gives the slots to the oldest jobs that have their sites. */

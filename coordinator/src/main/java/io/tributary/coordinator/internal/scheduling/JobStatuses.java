@@ -149,12 +149,12 @@ final class JobStatuses {
     boolean waits =
         job.isParked()
             || job.siteWait().cause().isPresent()
-            || job.runner().awaitsSites(sites.names().size());
+            || job.runner().sites().awaitsSites(sites.names().size());
     return new JobView(
         view.job(),
         view.runId(),
         view.state(),
-        job.cause().or(job.runner()::absence).orElse(view.reason()),
+        job.cause().or(job.runner().sites()::absence).orElse(view.reason()),
         view.round(),
         view.rounds(),
         view.modelDigest(),
@@ -178,7 +178,9 @@ final class JobStatuses {
       // An opening says more itself: who is missing, and who refuses.
       status = job.runner().isOpening() ? status : Kinds.with(status, "reason", job.cause().get());
     }
-    return job.isParked() || job.runner().absence().isPresent() ? withConnections(status) : status;
+    return job.isParked() || job.runner().sites().absence().isPresent()
+        ? withConnections(status)
+        : status;
   }
 
   /**

@@ -110,11 +110,11 @@ final class SiteWait {
     if (failure != null) {
       return;
     }
-    answers.recovered(runner.need()).forEach(runner::askAgain);
-    attendance = answers.attendance(runner.need(), runner.isOpening());
+    answers.recovered(runner.sites().need()).forEach(runner::askAgain);
+    attendance = answers.attendance(runner.sites().need(), runner.isOpening());
     if (attendance.outlook() == Outlook.FAILS && lastAnswers.millisLeft().isEmpty()) {
       membership.refresh(); // a site may have been invited meanwhile
-      attendance = answers.attendance(runner.need(), runner.isOpening());
+      attendance = answers.attendance(runner.sites().need(), runner.isOpening());
     }
     doWithoutDecliningSites();
     Outlook outlook = attendance.outlook();
@@ -144,10 +144,12 @@ final class SiteWait {
           " within "
               + Durations.ofMillis(ownWait.isOver() ? waitMillis : RoundRules.MAX_WAIT_MILLIS));
     } else if (cohortWait.isOver()) {
-      runner.startWithout(rules.cohort());
+      runner.sites().startWithout(rules.cohort());
     } else if (takesAllSites) { // it has waited for its absent sites in the queue
-      runner.startWithout(
-          rules.cohort() - attendance.count(Kind.READY) - attendance.count(Kind.ASKED));
+      runner
+          .sites()
+          .startWithout(
+              rules.cohort() - attendance.count(Kind.READY) - attendance.count(Kind.ASKED));
     }
   }
 
@@ -156,7 +158,7 @@ final class SiteWait {
     if (!needed.mayWait()) {
       return false;
     }
-    Attendance now = answers.attendance(runner.need(), false);
+    Attendance now = answers.attendance(runner.sites().need(), false);
     boolean holds = needed.cause(point, now, answers).isPresent() || needed.hasNewcomer(point, now);
     hold = holds ? point : null;
     return holds;
@@ -165,7 +167,7 @@ final class SiteWait {
   private void lookAtHold() {
     needed.observe(attendance);
     int ready = attendance.count(Kind.READY) + attendance.count(Kind.ASKED);
-    runner.expectAtMost(ready);
+    runner.sites().expectAtMost(ready);
     if (hold == null) {
       return;
     }
@@ -176,7 +178,7 @@ final class SiteWait {
     if (heldFor.isEmpty()) {
       hold = null;
       needed.released(attendance);
-      runner.release(attendance.count(Kind.READY));
+      runner.sites().release(attendance.count(Kind.READY));
     } else if (!lacksSites
         && attendance.count(Kind.ASKED) == 0
         && toldAtMillis.putIfAbsent(heldFor.get(), timer.nowMillis()) == null) {
@@ -209,8 +211,8 @@ final class SiteWait {
             || attendance.count(Kind.DECLINED) < job.spec().round().quorum())
         && possible < attendance.needed()
         && attendance.sites().size() >= attendance.needed()) {
-      runner.settleFor(possible);
-      attendance = answers.attendance(runner.need(), false);
+      runner.sites().settleFor(possible);
+      attendance = answers.attendance(runner.sites().need(), false);
     }
   }
 
@@ -235,7 +237,7 @@ final class SiteWait {
   private boolean gathersOnlyLostSites() {
     return waitsForEver()
         && !takesAllSites
-        && runner.isGatheringCohort()
+        && runner.sites().isGatheringCohort()
         && attendance.sites().keySet().stream().filter(membership::wasSeen).count()
             >= job.spec().round().cohort();
   }
@@ -300,7 +302,7 @@ final class SiteWait {
   /** Whether the job's own timeouts must not run. Those of open tasks always do. */
   boolean stopsClock() {
     return (lacksSites || heldFor.isPresent())
-        && runner.onlyWaits()
+        && runner.sites().onlyWaits()
         && (!runner.isOpening() || (waitsForEver() && job.spec().round().openingMillis() == null));
   }
 
@@ -315,7 +317,7 @@ final class SiteWait {
     if (heldFor.isPresent()) {
       return heldFor;
     }
-    return runner.isGatheringCohort()
+    return runner.sites().isGatheringCohort()
             && attendance.count(Kind.AWAY) > 0
             && attendance.count(Kind.READY) < job.spec().round().cohort()
         ? Optional.of("waits for " + attendance.awaited())
