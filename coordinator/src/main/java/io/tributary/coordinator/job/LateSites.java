@@ -31,7 +31,7 @@ final class LateSites {
       // Over-selection leaves sites out by design.
       if (site.state().equals("late")
           && site.reason() != null
-          && new Late(site.reason()).cause() != Late.Cause.ENOUGH_UPDATES) {
+          && !new Late(site.reason()).wasSurplus()) {
         missedRounds.merge(site.site(), 1, Integer::sum);
         reasons.putIfAbsent(site.site(), site.reason()); // later ones follow from the first
       }
@@ -61,8 +61,7 @@ final class LateSites {
             .formatted(
                 share,
                 Attendance.listed(reasons),
-                reasons.values().stream()
-                        .anyMatch(why -> new Late(why).cause() == Late.Cause.DEADLINE)
+                reasons.values().stream().map(Late::new).anyMatch(Late::missedDeadline)
                     ? " Without round.deadline-millis, a round waits for every site that makes progress."
                     : ""));
   }

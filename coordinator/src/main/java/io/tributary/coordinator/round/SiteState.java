@@ -78,22 +78,18 @@ public sealed interface SiteState {
 
   /** The site was still at work when the round closed without it. */
   record Late(String reason) implements SiteState {
-    /** Why the round went on without the site. */
-    public enum Cause {
-      ENOUGH_UPDATES,
-      DEADLINE,
-      OTHER
-    }
-
+    /** Ledgers and records store only the reason, so these words must never change. */
     static final String HAD_ENOUGH = "the round had its";
+
     static final String DEADLINE = "deadline";
 
-    /** Ledgers and records store only the reason, so the words above must never change. */
-    public Cause cause() {
-      if (reason.contains(HAD_ENOUGH)) {
-        return Cause.ENOUGH_UPDATES;
-      }
-      return reason.contains(DEADLINE) ? Cause.DEADLINE : Cause.OTHER;
+    /** Whether the round had enough updates without this site. */
+    public boolean wasSurplus() {
+      return reason.contains(HAD_ENOUGH);
+    }
+
+    public boolean missedDeadline() {
+      return reason.contains(DEADLINE);
     }
   }
 
