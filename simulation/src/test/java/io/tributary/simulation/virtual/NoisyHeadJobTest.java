@@ -8,7 +8,6 @@ import io.tributary.client.PrivacyAccount;
 import io.tributary.client.SiteBudget;
 import io.tributary.client.SitePolicy;
 import io.tributary.client.internal.home.SpendFile;
-import io.tributary.client.internal.privacy.Budgets;
 import io.tributary.client.internal.privacy.NoisePlan;
 import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.train.LocalTrainer;
@@ -81,11 +80,6 @@ class NoisyHeadJobTest extends VirtualFederation {
         "privacy: {protect: record, epsilon: %s, delta: 1.0e-5, %s}".formatted(epsilon, more));
   }
 
-  private SpendAccount account(String site) {
-    return SpendAccount.open(
-        directory.resolve(site), Budgets.single(new SiteBudget(100.0, 1e-5, false)), clock);
-  }
-
   private ModelPrivacy privacy() {
     // The tiny base is an export without a history.
     return new ModelHistory(
@@ -118,10 +112,8 @@ class NoisyHeadJobTest extends VirtualFederation {
         .isEqualTo(withoutTrust);
   }
 
-  @ParameterizedTest
-  @CsvSource({"'', ''", "'tuning: {kind: lora}', 'masked: true'"})
-  void throughKillsEachTaskHasOneAnswerAndOneCharge(String tuning, String masked)
-      throws IOException {
+  @Test
+  void throughKillsEachTaskOfHeadAndAdaptersHasOneAnswerAndOneCharge() throws IOException {
     policy = SitePolicy.builder().maxHours(1.0).build(); // so that exchanges are counted
     Set<List<Object>> killed = new HashSet<>();
     kills =
@@ -145,11 +137,9 @@ class NoisyHeadJobTest extends VirtualFederation {
           }
           return true;
         };
-    assertThat(play(job(tuning, 3, masked), 4)).startsWith("COMPLETED");
+    assertThat(play(job("tuning: {kind: lora}", 3, "masked: true"), 4)).startsWith("COMPLETED");
     assertThat(killed).hasSizeGreaterThan(20);
-    assertThat(uploads.values())
-        .hasSize(4 * (tuning.isEmpty() ? 32 : 34))
-        .allMatch(sent -> sent.size() == 1);
+    assertThat(uploads.values()).hasSize(4 * 34).allMatch(sent -> sent.size() == 1);
     assertThat(account("d").statement().spent()).isBetween(2.98, 3.0);
     assertThat(directory.resolve("d/layout")).hasContent("tributary-site-5");
     assertThat(

@@ -46,7 +46,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * What every kind of round must do. The files in {@code recorded-rounds} hold what release f0be87fc
- * sends and signs. Never change one: stored jobs and older sites rely on those bytes.
+ * sends and signs, or for a later kind the version that first recorded it. Never change one: stored
+ * jobs and older sites rely on those bytes.
  */
 @Tag("slow")
 @Timeout(300)
@@ -79,7 +80,8 @@ class RoundProgramContractTest extends VirtualFederation {
                     .formatted(
                         offer.getKey().getKind(),
                         offer.getKey().getRound(),
-                        HexFormat.of().formatHex(offer.getStage().toByteArray()),
+                        HexFormat.of()
+                            .formatHex(withoutNoise(kind, offer.getStage()).toByteArray()),
                         offer.getModel().getTotalBytes()));
           }
           return true;
@@ -93,7 +95,7 @@ class RoundProgramContractTest extends VirtualFederation {
               .formatted(
                   record.round(),
                   record.outcome(),
-                  kind == RoundKind.DP_SGD ? "random" : record.heldOut().loss(),
+                  row().spec().protectsRecords() ? "random" : record.heldOut().loss(),
                   Json.of(record.heldOut().statistics()),
                   record.reason()));
     }
@@ -113,12 +115,17 @@ class RoundProgramContractTest extends VirtualFederation {
     passes =
         (site, message) -> {
           if (message.hasTaskOffer()) {
-            offeredStage = message.getTaskOffer().getStage().getKind();
+            offeredStage = withoutNoise(kind, message.getTaskOffer().getStage()).getKind();
           } else if (message.hasUploadOffer()) {
             UploadOffer offer = message.getUploadOffer();
             uploads
                 .computeIfAbsent(site + offer.getKey().getRound(), any -> new HashSet<>())
                 .add(offer.getUpdate().toByteString());
+            if (kind == RoundKind.NOISY_HEAD) {
+              assertThat(account(site).statement().runs().get(0).updates())
+                  .as("charged before it leaves")
+                  .isEqualTo(offer.getKey().getRound());
+            }
           }
           return true;
         };
@@ -127,6 +134,9 @@ class RoundProgramContractTest extends VirtualFederation {
     assertCompletesAndReplays();
     assertThat(killed).hasSizeGreaterThan(kind == RoundKind.STATISTICS ? 2 : 10);
     assertThat(uploads.values()).as("a task has one answer").allMatch(sent -> sent.size() == 1);
+    if (kind == RoundKind.NOISY_HEAD) {
+      assertThat(account("d").statement().spent()).isBetween(7.95, 8.0);
+    }
     assertThat(Files.readAllLines(recorded(kind, masked))).containsSequence(log());
   }
 
@@ -149,7 +159,10 @@ class RoundProgramContractTest extends VirtualFederation {
     submit(kind.job(directory, masked), 4);
     assertThat(time.runUntil(() -> !clients.containsKey("d"))).isTrue();
 
-    if (kind == RoundKind.ANALYSIS || (kind == RoundKind.SOLVED_HEAD && masked)) {
+    if (kind == RoundKind.ANALYSIS
+        || (masked
+            && Set.of(RoundKind.SOLVED_HEAD, RoundKind.CONTINUED_HEAD, RoundKind.TABLE_HEAD)
+                .contains(kind))) {
       time.advance(120_000);
       assertThat(log()).hasSize(lostIn);
       passes = (site, message) -> true;
@@ -177,6 +190,13 @@ class RoundProgramContractTest extends VirtualFederation {
             RoundKind.BEST_MODEL,
             RoundKind.SOLVED_HEAD);
     return RoundKind.all().filter(each -> !variants.contains(each.get()[0]));
+  }
+
+  /** After a noisy census, the sums so far choose what is asked, and how vectors are scaled. */
+  private static JobStage withoutNoise(RoundKind kind, JobStage stage) {
+    return kind == RoundKind.NOISY_HEAD && stage.getExchange() > 1
+        ? stage.toBuilder().clearKind().clearStandardization().build()
+        : stage;
   }
 
   private static Path recorded(RoundKind kind, boolean masked) {
@@ -229,7 +249,10 @@ class RoundProgramContractTest extends VirtualFederation {
               .formatted(
                   entry.sequence(),
                   job.protectsRecords() ? "random" : brief(entry.resultDigest()),
-                  entry.optimizerState().map(RoundProgramContractTest::brief).orElse("none"),
+                  entry
+                      .optimizerState()
+                      .map(state -> job.protectsRecords() ? "random" : brief(state))
+                      .orElse("none"),
                   entry.opened().isPresent(),
                   uploads));
     }

@@ -99,8 +99,11 @@ final class ScriptedTrainer implements LocalTrainer {
         vector[i] = random.nextFloat();
       }
       float[] target = new float[layer.shape().outputs()];
-      target[row % target.length] = 1;
-      vector[row % target.length] += 1;
+      int label = row % Math.max(2, target.length);
+      if (label < target.length) { // the two classes of a table share one output
+        target[label] = 1;
+        vector[label] += 1;
+      }
       sums.addTraining(layer.read(task.weights()), vector, target, 1);
     }
     long[] words = sums.words();

@@ -13,10 +13,13 @@ import io.tributary.client.ClientCore;
 import io.tributary.client.ClientPorts;
 import io.tributary.client.ReconnectBounds;
 import io.tributary.client.SessionBounds;
+import io.tributary.client.SiteBudget;
 import io.tributary.client.SitePolicy;
 import io.tributary.client.SiteSetup;
 import io.tributary.client.SiteTraining;
 import io.tributary.client.TaskExecutor;
+import io.tributary.client.internal.privacy.Budgets;
+import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.TaskControl;
 import io.tributary.common.job.JobSpec;
@@ -340,6 +343,11 @@ abstract class VirtualFederation {
     }
     var unused = core.jobs().submit(job);
     time.advance(0);
+  }
+
+  SpendAccount account(String site) {
+    return SpendAccount.open(
+        directory.resolve(site), Budgets.single(new SiteBudget(100.0, 1e-5, false)), clock);
   }
 
   JobRow row() {
