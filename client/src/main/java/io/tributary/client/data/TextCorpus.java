@@ -24,6 +24,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -114,7 +115,9 @@ public final class TextCorpus {
    * @param classes of the job; empty if they are not known yet
    */
   public boolean isByLabel(List<String> classes) {
-    if (!Files.isDirectory(root) || hasColumns()) {
+    if (!Files.isDirectory(root)
+        || hasColumns()
+        || FileListing.entries(root).stream().anyMatch(part -> detected(part).isPresent())) {
       return false;
     }
     return files.stream().allMatch(file -> root.relativize(file).getNameCount() < 3)
@@ -275,6 +278,10 @@ public final class TextCorpus {
           .asConversations()
           .orElseThrow();
     }
+    Optional<DataSource> detected = neededLabel == null ? Optional.empty() : detected(part);
+    if (detected.isPresent()) {
+      return detected.get();
+    }
     List<Path> own = DataFiles.at(part);
     List<DataFormat> formats = own.stream().map(this::format).distinct().sorted().toList();
     if (formats.size() > 1 || formats.contains(DataFormat.SQL)) {
@@ -320,6 +327,13 @@ public final class TextCorpus {
     }
   }
 
+  /** Finds columns in a file with the ending of plain text, as {@code client join} does. */
+  private Optional<DataSource> detected(Path part) {
+    return stated.format() == null && Files.isRegularFile(part) && format(part) == DataFormat.TEXT
+        ? TextColumns.detect(Kinds.with(stated, "path", part.toString()))
+        : Optional.empty();
+  }
+
   /**
    * A label is part of a private job's record, so it is read wherever {@code client join} would.
    */
@@ -329,7 +343,7 @@ public final class TextCorpus {
     }
     boolean detected =
         stated.text() == null && found.label() != null && found.areTexts(found.label());
-    if (needed != null && !needed.equals(TextColumns.LABEL)) {
+    if (needed != null && !needed.equals(TextColumns.LABEL) && (!detected || found.has(needed))) {
       return needed;
     }
     return detected ? found.label() : needed == null ? null : found.labelOf(text).orElse(needed);

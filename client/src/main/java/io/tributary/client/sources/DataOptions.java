@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,7 +81,16 @@ public record DataOptions(
    * @param persons whether to keep the site's {@code data.person}, which only training needs
    */
   public DataSource table(Path path, boolean persons) {
-    DataSource site = atSite(path);
+    return table(path, persons, atSite(path));
+  }
+
+  /** Gives each file of a directory its own format, and the keys that hold for that directory. */
+  public Function<Path, DataSource> tablesIn(Path directory) {
+    DataSource site = atSite(directory);
+    return file -> table(file, true, site);
+  }
+
+  private DataSource table(Path path, boolean persons, @Nullable DataSource site) {
     Map<String, Object> keys = site == null ? new HashMap<>() : Kinds.parameters(site);
     if (layout.containsKey("image") || keys.get("image") != null) {
       return images(path, null, keys);

@@ -16,6 +16,8 @@ import io.tributary.client.data.TextDataset;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.internal.conversations.ConversationFiles;
 import io.tributary.client.data.internal.files.DataProblems;
+import io.tributary.client.data.internal.files.FileListing;
+import io.tributary.client.data.internal.files.SourceKeys;
 import io.tributary.client.data.internal.files.UnreadColumns;
 import io.tributary.client.scoring.TestAdvice;
 import io.tributary.client.sources.ImageCorpus;
@@ -24,6 +26,7 @@ import io.tributary.client.targets.Misfits;
 import io.tributary.client.train.ProgramFile;
 import io.tributary.client.train.internal.data.Datasets;
 import io.tributary.client.train.internal.data.ScoringSet;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.DataRules;
@@ -39,6 +42,7 @@ import io.tributary.simulation.virtual.SimulatedRecords;
 import io.tributary.simulation.virtual.SimulationOptions;
 import io.tributary.simulation.virtual.SourceText;
 import io.tributary.simulation.virtual.TableRows;
+import io.tributary.simulation.virtual.TableSites;
 import io.tributary.simulation.virtual.TestSet;
 import io.tributary.simulation.virtual.TextRecords;
 import io.tributary.simulation.virtual.TreesTestSet;
@@ -48,10 +52,14 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Reads a scenario's data, which settles the sites and the partition where it leaves them open. */
@@ -134,7 +142,8 @@ final class ScenarioData {
         Require.stated(
             scenario.data,
             "the job reads images: name their directory, or a table that lists them, by --data");
-    ImageCorpus corpus = imageCorpus(data, job.data());
+    DataSource source = scenario.reading.images(data, scenario.label);
+    ImageCorpus corpus = new ImageCorpus(source, job.data());
     choosePartition(sites == null ? "by-file" : "iid");
     Require.that(
         sites != null
@@ -148,6 +157,14 @@ final class ScenarioData {
           .forEach(
               (site, own) ->
                   Datasets.of(job, SiteData.ofImages(own)).misfits().requireNone(OneLine.of(site)));
+    }
+    if (standsForFiles()) {
+      warnOfRealSites(
+          corpus.parts(null).values(),
+          part -> {
+            Path top = data.resolve(data.relativize(Path.of(part.path())).getName(0));
+            return JoinedReading.ofImages(Kinds.with(source, "path", top.toString()), part);
+          });
     }
     if (sites == null) {
       sites = images.parts().size();
@@ -252,7 +269,34 @@ final class ScenarioData {
     if (sites == null) {
       sites = parts.size();
     }
+    if (standsForFiles()) {
+      DataSource source = textSource();
+      warnOfRealSites(
+          corpus.parts(),
+          part -> JoinedReading.ofTexts(job, Kinds.with(source, "path", part.toString())));
+    }
     return new TextRecords(parts, false);
+  }
+
+  /** Whether the sites are the files or folders of a directory, once the partition is chosen. */
+  private boolean standsForFiles() {
+    return scenario.sites == null
+        && scenario.siteColumn == null
+        && partition.equals("by-file")
+        && Files.isDirectory(requireNonNull(scenario.data));
+  }
+
+  private <T> void warnOfRealSites(Collection<T> parts, Function<T, Optional<DataProblem>> check) {
+    List<DataProblem> problems = new ArrayList<>();
+    for (T part : parts) {
+      try {
+        check.apply(part).ifPresent(problems::add);
+      } catch (UserErrorException e) {
+        problems.add(
+            DataProblems.warning("a real site would not read its data: " + e.getMessage()));
+      }
+    }
+    DataWarnings.tell(problems, listener::warning);
   }
 
   /** A model of bytes can learn any file as it stands, also one with columns. */
@@ -275,7 +319,7 @@ final class ScenarioData {
   }
 
   /** Reads the job's table, and takes its natural sites; null if a trainer has its own data. */
-  private @Nullable TableRows table(JobSpec job) {
+  private @Nullable SimulatedRecords table(JobSpec job) {
     Require.that(
         scenario.text == null && scenario.label == null,
         "--text and --label are for texts, but the job reads a table: leave them out");
@@ -288,18 +332,42 @@ final class ScenarioData {
     }
     Path data = Require.stated(scenario.data, "the job reads a table: name it by --data FILE");
     DataSource source = scenario.reading.table(data, true);
-    TableRows rows =
-        new TableRows(
-            job.analysis() == null
-                ? listener.read(source)
-                : Table.read(source, DataLimits.standard(), true),
-            scenario.siteColumn,
-            scenario.network == null ? null : ProgramFile.of(scenario.network),
-            scenario.kind);
-    if (sites == null && partition.equals("by-file")) {
-      sites = rows.naturalSites(job.analysis() != null).size();
+    List<Path> files =
+        standsForFiles()
+                && scenario.network == null
+                && scenario.trainer == null
+                && !SourceKeys.holdsImages(source)
+            ? DataFiles.at(data)
+            : List.of();
+    Function<Path, DataSource> alone = scenario.reading.tablesIn(data);
+    SimulatedRecords records;
+    try {
+      TableRows rows = rows(job, source);
+      if (sites == null && partition.equals("by-file")) {
+        sites = rows.naturalSites(job.analysis() != null).size();
+      }
+      records = rows;
+    } catch (UserErrorException notOneTable) {
+      SortedMap<String, TableRows> parts = new TreeMap<>();
+      files.forEach(file -> parts.put(FileListing.siteName(file), rows(job, alone.apply(file))));
+      if (parts.isEmpty() || parts.size() < files.size()) {
+        throw notOneTable;
+      }
+      sites = parts.size();
+      records = new TableSites(parts);
     }
-    return rows;
+    warnOfRealSites(files, file -> JoinedReading.ofTable(job, alone.apply(file)));
+    return records;
+  }
+
+  private TableRows rows(JobSpec job, DataSource source) {
+    return new TableRows(
+        job.analysis() == null
+            ? listener.read(source)
+            : Table.read(source, DataLimits.standard(), true),
+        scenario.siteColumn,
+        scenario.network == null ? null : ProgramFile.of(scenario.network),
+        scenario.kind);
   }
 
   /** Images are no sites, and with tables in folders it is unclear whether files or folders are. */
@@ -338,10 +406,11 @@ final class ScenarioData {
             options.job().analysis(),
             listener.read(scenario.reading.table(path, false)),
             listener::warning);
-    if (options.data() instanceof TableRows rows) {
-      test.overlap(rows.table())
-          .ifPresent(found -> overlaps.accept("--test " + path + ": " + found + OVERLAP_ADVICE));
-    }
+    Optional<String> shared =
+        options.data() instanceof TableSites apart
+            ? apart.overlap(part -> test.overlap(part.table()))
+            : test.overlap(((TableRows) options.data()).table());
+    shared.ifPresent(found -> overlaps.accept("--test " + path + ": " + found + OVERLAP_ADVICE));
     return test;
   }
 
