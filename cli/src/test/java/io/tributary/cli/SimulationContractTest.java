@@ -89,6 +89,14 @@ class SimulationContractTest extends ExampleFederation {
 
   @Test
   @Tag("slow")
+  @Tag("release")
+  @Timeout(600)
+  void theDefaultNumberOfTreesGivesTheSameModelBothWays() throws Exception {
+    everyDraftedJobGivesTheSameModelBothWays(SiteFiles.TABLE, "--label sick --analysis trees");
+  }
+
+  @Test
+  @Tag("slow")
   void aTextClassifierAndItsContinuationAreTheSameBothWays() throws Exception {
     everyDraftedJobGivesTheSameModelBothWays(SiteFiles.TEXTS, "--model ~encoder");
     run(0, "job fetch a --out ~first" + CONFIG);

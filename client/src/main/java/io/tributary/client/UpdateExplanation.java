@@ -13,7 +13,7 @@ import io.tributary.client.internal.consent.TrustedSites;
 import io.tributary.client.internal.privacy.BudgetOverlap;
 import io.tributary.client.internal.privacy.Budgets;
 import io.tributary.client.internal.privacy.SpendAccount;
-import io.tributary.client.internal.task.TaskAdmission;
+import io.tributary.client.internal.task.DataChecks;
 import io.tributary.client.internal.terms.MetricNames;
 import io.tributary.client.internal.terms.PrivateTerms;
 import io.tributary.client.internal.terms.SiteDatasets;
@@ -457,11 +457,11 @@ public record UpdateExplanation(
       JobSpec job,
       WireLimits limits) {
     String refusal =
-        TaskAdmission.checkPrivate(job, config.policy(), config.training(), trainer, account)
+        DataChecks.checkPrivate(job, config.policy(), config.training(), trainer, account)
             .refusal();
     try {
       PrivateTerms terms =
-          TaskAdmission.privateTerms(
+          DataChecks.privateTerms(
               job, config.policy(), config.training(), () -> trainer.records(job), account);
       return explained(
           site,

@@ -78,7 +78,7 @@ class RecordedPlansTest {
                     () ->
                         random.nextInt(3) == 0
                             ? Manner.WILLING
-                            : Manner.values()[random.nextInt(Manner.values().length)])
+                            : List.of(Manner.values()).get(random.nextInt(Manner.values().length)))
                 .limit(random.nextInt(2, 6))
                 .toList();
         ScriptedSites sites =

@@ -5,9 +5,9 @@ import io.tributary.client.SitePolicy;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.older.EarlierDefaults;
+import io.tributary.common.program.Trait;
 import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.jobs.StatedJobs;
 import java.io.PrintWriter;
@@ -58,10 +58,7 @@ final class FileAtSite {
    * solving it.
    */
   Optional<JobSpec> trainedInstead(JobSpec asked) {
-    return asked.equals(job)
-            && job.data().features() != null
-            && Exchanges.areIn(job)
-            && !job.protectsRecords()
+    return asked.equals(job) && Trait.EXACT_TABLE_MODEL.holdsFor(job)
         ? EarlierDefaults.withFallbacks(stated, job).fallbacks().stream().findFirst()
         : Optional.empty();
   }

@@ -22,9 +22,9 @@ import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.SiteView;
 import io.tributary.coordinator.internal.planning.PlanView;
 import io.tributary.coordinator.internal.views.JobResults;
+import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.coordinator.job.BestRound;
-import io.tributary.coordinator.job.DataCoverage;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.PrivateResults;
 import java.io.BufferedReader;
@@ -157,20 +157,16 @@ abstract class JobQuestion extends CoordinatorQuestion {
     }
     JobTexts.line(err(), job);
     JobWatch watch = watch(job.job());
+    watch.told.addAll(told);
     return conclude(watch, watch.await(job, timeout));
   }
 
   private void printNotes(JobView job) {
     try {
-      jobs()
-          .job(job.job())
-          .notes()
-          .forEach(
-              note ->
-                  err()
-                      .println(
-                          (DataCoverage.isWarning(note) ? BestRound.WARNING : "")
-                              + OneLine.ofEach(note)));
+      JobViews.notesIn(jobs().job(job.job())).stream()
+          .map(note -> OneLine.ofEach(note.line()))
+          .filter(told::add)
+          .forEach(err()::println);
     } catch (UserErrorException e) {
       // The job was taken, so this must not look like a failure.
       err().println("`tributary job show " + job.job() + "` says how much the job reads.");

@@ -19,6 +19,7 @@ import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.RoundRecord;
 import java.io.PrintWriter;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -48,6 +49,10 @@ final class JobWatch {
   private final Supplier<JobDetails> coordinator;
   private final BooleanSupplier homeIsEmpty;
   private final PrintWriter progress;
+
+  /** What the command has printed before. */
+  final Set<String> told = new HashSet<>();
+
   private final LongSupplier nanoTime;
   private final Runnable pause;
   private final JobLine line = new JobLine(0);
@@ -225,7 +230,7 @@ final class JobWatch {
       JobViews.notesIn(job).forEach(note -> lines.add(note.line()));
     }
     lines.stream()
-        .filter(news -> !said.contains(news))
+        .filter(news -> !said.contains(news) && !told.contains(news))
         .forEach(news -> progress.println(OneLine.of(news, MAX_NEWS_LENGTH)));
     progress.flush();
     said = lines;

@@ -8,12 +8,12 @@ import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Table;
 import io.tributary.common.base.JobMethod;
 import io.tributary.common.config.OneLine;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.ScoreWords;
 import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.model.TuningRules;
+import io.tributary.common.program.Trait;
 import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.coordinator.job.AnswerShares;
 import io.tributary.simulation.run.RunListener;
@@ -83,7 +83,7 @@ final class RunPrinter implements RunListener {
     display.onTest(job.evaluatesOnTest());
     display.noisyLoss(ShownLoss.isNoisy(job));
     if (job.finetunesOnImages()
-        && !Exchanges.areIn(job)
+        && !Trait.ENCODES_RECORDS.holdsFor(job)
         && job.data().augment() == null
         && job.model().tuning().kind() == TuningRules.Kind.HEAD_ONLY) {
       display.encodesOnce();

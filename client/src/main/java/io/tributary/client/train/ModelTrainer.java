@@ -17,13 +17,13 @@ import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.program.Trait;
 import io.tributary.common.spill.WorkScope;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.training.Evaluation;
@@ -234,7 +234,9 @@ public final class ModelTrainer implements LocalTrainer {
     }
     LocalPlan plan = plan(job, newest);
     policy.accept(plan);
-    if (table != null && Exchanges.areIn(job) && split(job, newest) instanceof Split.OfRows rows) {
+    if (table != null
+        && Trait.ENCODES_RECORDS.holdsFor(job)
+        && split(job, newest) instanceof Split.OfRows rows) {
       rows.coarse(leastCell)
           .summary()
           .ifPresent(
@@ -320,7 +322,9 @@ public final class ModelTrainer implements LocalTrainer {
 
   private LocalPlan planOnNewest(JobSpec job) {
     // Sums from before and after a change would show that change.
-    boolean pinned = (job.masksUpdates() && Exchanges.areIn(job)) || Exchanges.sumTableExactly(job);
+    boolean pinned =
+        (job.masksUpdates() && Trait.ENCODES_RECORDS.holdsFor(job))
+            || Trait.EXACT_TABLE_MODEL.holdsFor(job);
     if (candidate == null || (begun.contains(job) && (pinned || refusedFor.contains(job)))) {
       return plan(job, data);
     }

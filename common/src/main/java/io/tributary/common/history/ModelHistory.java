@@ -3,9 +3,9 @@ package io.tributary.common.history;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.AnalysisRules;
+import io.tributary.common.program.Trait;
 import io.tributary.common.store.Json;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,7 +46,7 @@ public record ModelHistory(Origin origin, List<TrainingJob> jobs) {
 
   /** Whether a job changes its model. One that only evaluates is no part of a history. */
   public static boolean trains(JobSpec job) {
-    return job.rounds() > 0 || Exchanges.areIn(job);
+    return job.rounds() > 0 || Trait.EXTRA_STEPS.holdsFor(job);
   }
 
   /** Returns the history after one more job. */

@@ -27,7 +27,6 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
 
 /**
  * How much of the sites' training data a job reads. It follows from the job's steps and the sites'
@@ -167,11 +166,6 @@ public final class DataCoverage {
     }
     return Optional.of(
         "The rounds are long, because the largest site did not tell its size before the start, or a site's policy allows no more rounds. See Large sites in docs/how-to/fine-tuning.md.");
-  }
-
-  /** For callers that have only a note's text. */
-  public static boolean isWarning(String note) {
-    return JobNote.ofOlder(note).isWarning();
   }
 
   private String encoded() {
@@ -366,10 +360,5 @@ public final class DataCoverage {
 
   private static String times(int count) {
     return count == 1 ? "once" : count + " times";
-  }
-
-  /** For callers that have only the notes' texts. */
-  public static @Nullable String appended(@Nullable String remark, List<String> notes) {
-    return JobNote.appended(remark, notes.stream().map(JobNote::ofOlder).toList());
   }
 }

@@ -1,5 +1,6 @@
 package io.tributary.coordinator.job;
 
+import io.tributary.common.history.PlanNote;
 import io.tributary.common.model.KebabCase;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -38,6 +39,10 @@ public record JobNote(Kind kind, String text) {
     return new JobNote(Kind.WARNING, text);
   }
 
+  public static JobNote of(PlanNote note) {
+    return note.warns() ? warning(note.text()) : plan(note.text());
+  }
+
   /** Reads a note that was stored or sent without its kind. */
   public static JobNote ofOlder(String text) {
     if (OLDER_PLAN.matcher(text).lookingAt()) {
@@ -67,10 +72,7 @@ public record JobNote(Kind kind, String text) {
 
   /** Appends notes to a summary's remark, which is null if there is nothing to say. */
   public static @Nullable String appended(@Nullable String remark, List<JobNote> notes) {
-    return Stream.concat(
-            Stream.ofNullable(remark),
-            notes.stream()
-                .map(note -> note.kind == Kind.RESULT ? note.text : BestRound.WARNING + note.text))
+    return Stream.concat(Stream.ofNullable(remark), notes.stream().map(JobNote::line))
         .reduce((one, other) -> one + "\n" + other)
         .orElse(null);
   }

@@ -153,11 +153,6 @@ public final class JobRunner {
     return sites;
   }
 
-  /** See {@link AwaitedSites#startWithout}. */
-  public void startWithout(int count) {
-    sites.startWithout(count);
-  }
-
   /**
    * Completes when the job has ended and the sites were told, or when it was put aside; fails with
    * a {@link UserErrorException} when what the ledger names cannot be found undamaged.

@@ -139,13 +139,6 @@ public final class StoredFallbacks {
     return List.of(PlanNote.of(PlanNote.Kind.OTHER, List.of(), List.of(), text, null));
   }
 
-  public Optional<String> note(JobRow row) { // MERGE
-    return notes(row).stream()
-        .filter(n -> n.kind() != PlanNote.Kind.LEFT_OUT)
-        .map(PlanNote::text)
-        .reduce((a, b) -> a + " " + b);
-  }
-
   private Optional<byte[]> read(JobSpec job, String name) {
     return !Submission.hasDefaults(job) && job.analysis() == null ? Optional.empty() : read(name);
   }

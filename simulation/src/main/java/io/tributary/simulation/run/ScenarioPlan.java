@@ -70,7 +70,7 @@ record ScenarioPlan(
     Submission job = fitted(written);
     JobSpec longer =
         FittedContext.applies(job.job(), job.stated().orElseThrow())
-            ? dealt.fitContext(job.job(), workers, out, toldBelow -> {})
+            ? dealt.fitContext(job.job(), workers, out)
             : job.job();
     String asked = scenario.policy;
     if (asked == null || asked.equals(SiteTerms.NO_POLICY)) {

@@ -46,8 +46,7 @@ public final class AnalysisPreview {
   }
 
   /** Why a site with these rows would refuse, each reason with its remedy. */
-  private static List<String> refusals(JobSpec job, Table table, int[] rows) {
-    TableColumns columns = new TableColumns(table, rows, job.analysis());
+  private static List<String> refusals(JobSpec job, TableColumns columns) {
     if (columns.check().refusal() != null) {
       return List.of(columns.check().refusal());
     }
@@ -77,9 +76,32 @@ public final class AnalysisPreview {
       SimulationOptions options, Consumer<String> warnings) {
     JobSpec job = options.job();
     SortedMap<String, List<String>> refusals = new TreeMap<>();
-    if (job.analysis() == null || !(options.data() instanceof TableRows data)) {
+    if (job.analysis() == null) {
       return refusals;
     }
+    if (options.data() instanceof TableRows data) {
+      checkTable(options, data, warnings);
+    }
+    var sites = options.data().deal(job, options.partition(), options.sites(), 1);
+    sites
+        .keySet()
+        .removeIf(site -> !job.namedSites().isEmpty() && !job.namedSites().contains(site.value()));
+    sites.forEach(
+        (name, site) ->
+            refusals.put(name.value(), refusals(job, site.data().get().columns(job.analysis()))));
+    refusals.values().removeIf(List::isEmpty);
+    describe(refusals, sites.size(), warnings);
+    if (job.masksUpdates()
+        && job.privacy().members() == null
+        && sites.size() > PrivacyRules.MOST_MEMBERS) {
+      warnings.accept(NEEDS_MEMBERS);
+    }
+    return refusals;
+  }
+
+  private static void checkTable(
+      SimulationOptions options, TableRows data, Consumer<String> warnings) {
+    JobSpec job = options.job();
     SortedMap<SiteName, int[]> shares = data.shares(job, options.partition(), options.sites());
     long withoutSite =
         data.table().rows() - shares.values().stream().mapToLong(rows -> rows.length).sum();
@@ -98,15 +120,6 @@ public final class AnalysisPreview {
         .removeIf(site -> !job.namedSites().isEmpty() && !job.namedSites().contains(site.value()));
     int[] dealt = shares.values().stream().flatMapToInt(IntStream::of).sorted().toArray();
     AnalysisTableCheck.require(job, data.table(), dealt, warnings);
-    shares.forEach((site, rows) -> refusals.put(site.value(), refusals(job, data.table(), rows)));
-    refusals.values().removeIf(List::isEmpty);
-    describe(refusals, shares.size(), warnings);
-    if (job.masksUpdates()
-        && job.privacy().members() == null
-        && shares.size() > PrivacyRules.MOST_MEMBERS) {
-      warnings.accept(NEEDS_MEMBERS);
-    }
-    return refusals;
   }
 
   private static void describe(

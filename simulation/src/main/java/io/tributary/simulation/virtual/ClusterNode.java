@@ -15,6 +15,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.BaseFiles;
+import io.tributary.common.program.Trait;
 import io.tributary.common.store.FloatFile;
 import io.tributary.common.store.Json;
 import io.tributary.common.store.Sha256;
@@ -82,7 +83,7 @@ public final class ClusterNode implements Cluster.Node {
 
   /** A round travels negated if it trains a head that could not be solved. */
   static int trainingRound(JobSpec job, int round, boolean trainsHead) {
-    return Exchanges.areIn(job) && trainsHead ? -round : round;
+    return Trait.ENCODES_RECORDS.holdsFor(job) && trainsHead ? -round : round;
   }
 
   /** All that a node needs but a base model and images: nodes share no disk with the driver. */

@@ -17,7 +17,6 @@ import io.tributary.training.pretrained.Checkpoint;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 
@@ -51,9 +50,7 @@ public final class FittedContext {
    * The job with its context. A run that has begun in {@code out} keeps its own, whatever memory
    * there is now.
    */
-  static JobSpec of(
-      JobSpec job, TextRecords texts, int workers, Path out, Consumer<String> warnings)
-      throws IOException {
+  static JobSpec of(JobSpec job, TextRecords texts, int workers, Path out) throws IOException {
     int length =
         OutDirectory.contextLength(out).orElseGet(() -> length(lengthened(job, texts, workers)));
     return length <= length(job) ? job : withLength(job, length);

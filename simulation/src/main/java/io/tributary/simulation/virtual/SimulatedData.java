@@ -61,8 +61,7 @@ public interface SimulatedData {
   }
 
   /** Returns the job with a context that is long enough for the records. */
-  default JobSpec fitContext(JobSpec job, int workers, Path out, Consumer<String> warnings)
-      throws IOException {
+  default JobSpec fitContext(JobSpec job, int workers, Path out) throws IOException {
     return job;
   }
 

@@ -37,6 +37,7 @@ import io.tributary.coordinator.internal.scheduling.ServedJobs;
 import io.tributary.coordinator.internal.views.ModelNotes;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.DataCoverage;
+import io.tributary.coordinator.job.JobNote;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.job.Pace;
 import io.tributary.coordinator.job.RemoteSum;
@@ -109,7 +110,7 @@ public final class Simulation {
   private final List<RoundLine> lines = new ArrayList<>();
   private final BestRound best;
   private final DataCoverage coverage;
-  private Supplier<List<String>> modelNotes = List::of; // once the ledger is open
+  private Supplier<List<JobNote>> modelNotes = List::of; // once the ledger is open
 
   private long lineNanos = startNanos;
   private long lineTrainingNanos;
@@ -215,7 +216,7 @@ public final class Simulation {
           () ->
               new ModelNotes(ledger, home.path())
                   .of(ledger.jobNamed(job.name()).orElseThrow(), List::of)
-                  .notes();
+                  .all();
       if (known.isPresent() && known.get().state().isEnded()) {
         JobRow run = known.get();
         return result(run.shownState(), run.reason().isEmpty() ? null : run.reason(), null, 0);
@@ -469,16 +470,14 @@ public final class Simulation {
         lines,
         last == null ? null : last.heldOut().scores(),
         last == null ? null : last.heldOut().rightAnswers(),
-        DataCoverage.appended(best.remark(completed), completed ? notes() : List.of()));
+        JobNote.appended(best.remark(completed), completed ? notes() : List.of()));
   }
 
-  private List<String> notes() {
-    List<String> notes = new ArrayList<>(coverage.shortfalls());
+  private List<JobNote> notes() {
+    List<JobNote> notes =
+        new ArrayList<>(coverage.shortfalls().stream().map(JobNote::warning).toList());
     notes.addAll(modelNotes.get());
-    options.terms().notes().stream()
-        .filter(PlanNote::warns)
-        .map(PlanNote::text)
-        .forEach(notes::add);
+    options.terms().notes().stream().filter(PlanNote::warns).map(JobNote::of).forEach(notes::add);
     return notes;
   }
 }

@@ -43,9 +43,8 @@ public record TextRecords(
   }
 
   @Override
-  public JobSpec fitContext(JobSpec job, int workers, Path out, Consumer<String> warnings)
-      throws IOException {
-    return FittedContext.of(job, this, workers, out, warnings);
+  public JobSpec fitContext(JobSpec job, int workers, Path out) throws IOException {
+    return FittedContext.of(job, this, workers, out);
   }
 
   @Override

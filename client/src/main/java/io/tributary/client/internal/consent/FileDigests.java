@@ -4,12 +4,12 @@ import io.tributary.common.algorithm.UpdateRules;
 import io.tributary.common.base.BalancedRounds;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.Kinds;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.internal.JobStudy;
 import io.tributary.common.older.StatedTimes;
 import io.tributary.common.older.marks.StatedMarks;
+import io.tributary.common.program.Trait;
 import io.tributary.common.store.Sha256;
 import io.tributary.training.jobs.JobFiles;
 import java.util.ArrayList;
@@ -47,7 +47,7 @@ public final class FileDigests {
     List<JobSpec> files = new ArrayList<>();
     withSites(offered, Math.max(fewest, quorum), quorum).ifPresent(files::add);
     // With shared noise, a higher quorum means less noise of this site's own.
-    if (quorum > fewest && !Exchanges.shareNoise(offered)) {
+    if (quorum > fewest && !Trait.SHARED_NOISE.holdsFor(offered)) {
       withSites(offered, fewest, fewest).ifPresent(files::add);
     }
     return files.stream()

@@ -5,7 +5,6 @@ import io.tributary.client.internal.analysis.ReleasePolicy;
 import io.tributary.common.algorithm.QFedAvg;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Statistics;
 import io.tributary.common.job.TaskJobs;
@@ -15,6 +14,7 @@ import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.Feature;
 import io.tributary.common.program.Release;
 import io.tributary.common.program.RoundProgram;
+import io.tributary.common.program.Trait;
 import io.tributary.common.store.Sha256;
 import java.util.List;
 import java.util.Objects;
@@ -58,7 +58,7 @@ public final class PolicyChecks {
 
   /** The members are checked only after round 0, whose evaluation already spends budget. */
   private static Optional<String> objectionToTrust(SitePolicy policy, JobSpec job) {
-    if (!Exchanges.shareNoise(job) || policy.trustedSites() == null) {
+    if (!Trait.SHARED_NOISE.holdsFor(job) || policy.trustedSites() == null) {
       return Optional.empty();
     }
     int others = job.round().quorum() - 1;
@@ -207,7 +207,7 @@ public final class PolicyChecks {
 
   /** Why this site's update would be hidden among too few, if so. */
   public static Optional<String> objectionToSum(SitePolicy policy, JobSpec job) {
-    if (Exchanges.shareNoise(job) && !Boolean.TRUE.equals(policy.sharedNoise())) {
+    if (Trait.SHARED_NOISE.holdsFor(job) && !Boolean.TRUE.equals(policy.sharedNoise())) {
       return Optional.of(
           "privacy.shared-noise relies on other sites, and this site takes it only with policy.shared-noise: true and policy.trusted-sites");
     }

@@ -16,6 +16,7 @@ import io.tributary.common.base.BalancedRounds;
 import io.tributary.common.base.FittedRounds;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.program.Trait;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.ClientMessages;
 import io.tributary.common.wire.SiteCheck;
@@ -92,7 +93,7 @@ public record CheckAnswers(JobSpec job, SitePolicy policy, Supplier<Optional<Sit
           PolicyChecks.lacksModel(policy, job)
               ? Permission.PERMISSION_FOR_MODEL
               : Permission.PERMISSION_NONE);
-    } else if (describes && !job.masksUpdates() && job.data().features() != null) {
+    } else if (describes && !job.masksUpdates() && Trait.EXACT_TABLE_MODEL.holdsFor(job)) {
       data.get()
           .flatMap(own -> DataFindings.coarseRows(job, own, policy.leastCell()))
           .ifPresent(rows -> answer.addAllMergedColumns(rows.widelyMerged()));

@@ -683,7 +683,7 @@ public final class ClientTasks {
       }
       answerJob(
           task, () -> admission.afterRefusal(task.id.runId(), offer.getJobJson().toByteArray(), e));
-      if (TaskAdmission.isByBudget(e)) {
+      if (DataChecks.isByBudget(e)) {
         refusalByBudget = e.getMessage();
       }
     } catch (IOException | UncheckedIOException e) {

@@ -128,7 +128,7 @@ public final class ClientTraining {
         return answer(order, payload, model, control);
       } catch (UserErrorException e) {
         throw new TaskRefusedException(
-            e.getMessage(), TaskAdmission.isByBudget(e) ? Outlook.LASTING.cause(e) : e);
+            e.getMessage(), DataChecks.isByBudget(e) ? Outlook.LASTING.cause(e) : e);
       }
     }
   }

@@ -230,11 +230,11 @@ public final class DataChecks {
     }
   }
 
-  static void refuseFor(String reason) {
+  private static void refuseFor(String reason) {
     throw new TaskRefusedException(reason);
   }
 
-  static void refuseSteps(String reason) {
+  private static void refuseSteps(String reason) {
     throw new TaskRefusedException(reason, Outlook.TOO_MANY_STEPS.cause(null));
   }
 }

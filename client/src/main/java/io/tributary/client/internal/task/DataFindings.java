@@ -15,9 +15,9 @@ import io.tributary.client.train.internal.data.CoarseRows;
 import io.tributary.client.train.internal.data.Dataset;
 import io.tributary.client.train.internal.data.Datasets;
 import io.tributary.client.train.internal.data.Split;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
+import io.tributary.common.program.Trait;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -57,7 +57,7 @@ public final class DataFindings {
    */
   public static Optional<CoarseRows> coarseRows(JobSpec job, SiteData data, int leastCell) {
     try {
-      return Exchanges.sumTableExactly(job)
+      return Trait.EXACT_TABLE_MODEL.holdsFor(job)
               && Datasets.atSite(job, data, true).split() instanceof Split.OfRows rows
           ? Optional.of(new CoarseRows(rows.scaled(), rows.training(), rows.persons(), leastCell))
           : Optional.empty();

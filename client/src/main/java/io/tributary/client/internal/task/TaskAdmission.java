@@ -2,7 +2,6 @@ package io.tributary.client.internal.task;
 
 import io.tributary.client.SitePolicy;
 import io.tributary.client.SiteSetup;
-import io.tributary.client.SiteTraining;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.internal.analysis.ReleaseGate;
 import io.tributary.client.internal.analysis.SiteAnalysis;
@@ -23,7 +22,6 @@ import io.tributary.client.internal.terms.UpdateTerms;
 import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.LocalTrainer;
-import io.tributary.client.train.PrivateData;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
@@ -49,7 +47,6 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -192,7 +189,7 @@ public final class TaskAdmission implements JobExaminer {
       return;
     }
     TransformerConfig model = (TransformerConfig) job.modelConfig();
-    memoryNeed.apply(model).objection().ifPresent(DataChecks::refuseFor);
+    memoryNeed.apply(model).objection().ifPresent(TaskAdmission::refuseFor);
   }
 
   /** A job is offered again in every round. */
@@ -226,7 +223,7 @@ public final class TaskAdmission implements JobExaminer {
       throw new TaskRefusedException(
           "round is " + id.round() + " but the job has rounds 1 to " + job.rounds());
     }
-    objection(job).ifPresent(DataChecks::refuseFor);
+    objection(job).ifPresent(TaskAdmission::refuseFor);
     requireRoom(job);
     long expected =
         PolicyChecks.modelBytes(job) + (id.round() > (trains ? 1 : 0) ? job.sentVectorBytes() : 0);
@@ -259,7 +256,7 @@ public final class TaskAdmission implements JobExaminer {
         DataChecks.guarded(here, () -> storage.saving(job, run, "", () -> plan(run, here)));
     if (trains) {
       PolicyChecks.objectionToSteps(datasets.policyFor(job), plan.steps() * job.passes())
-          .ifPresent(DataChecks::refuseFor);
+          .ifPresent(TaskAdmission::refuseFor);
     }
     return new UpdateTerms(here, plan, setup.limits());
   }
@@ -406,9 +403,9 @@ public final class TaskAdmission implements JobExaminer {
   /** The run is null for {@code job check}. */
   private Checked checked(String run, JobSpec job, boolean reloads) {
     try {
-      objection(job).ifPresent(DataChecks::refuseFor);
+      objection(job).ifPresent(TaskAdmission::refuseFor);
       if (publishedRounds(run) == 0) { // later rounds start from other weights
-        repeat(job).ifPresent(DataChecks::refuseFor);
+        repeat(job).ifPresent(TaskAdmission::refuseFor);
       }
       requireRoom(job);
       if (reloads) {
@@ -434,18 +431,7 @@ public final class TaskAdmission implements JobExaminer {
     return checked;
   }
 
-  /** Whether the account has refused, where nothing else of that kind can be thrown. */
-  static boolean isByBudget(RuntimeException r) {
-    return DataChecks.isByBudget(r);
-  } // MERGE
-
-  public static PrivateTerms privateTerms(
-      JobSpec a, SitePolicy b, SiteTraining c, Supplier<PrivateData> d, SpendAccount e) {
-    return DataChecks.privateTerms(a, b, c, d, e);
-  }
-
-  public static SiteCheck checkPrivate(
-      JobSpec a, SitePolicy b, SiteTraining c, LocalTrainer d, SpendAccount e) {
-    return DataChecks.checkPrivate(a, b, c, d, e);
+  private static void refuseFor(String reason) {
+    throw new TaskRefusedException(reason);
   }
 }

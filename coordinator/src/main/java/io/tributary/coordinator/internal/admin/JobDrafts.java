@@ -5,9 +5,9 @@ import io.tributary.common.base.MoreClasses;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.ConfigReader;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.internal.JobClasses;
 import io.tributary.common.older.OlderClones;
+import io.tributary.common.program.Trait;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.views.JobHistories;
 import io.tributary.coordinator.ledger.JobRow;
@@ -50,7 +50,7 @@ final class JobDrafts {
     JobHistories histories = new JobHistories(books.ledger(), books.home());
     List<String> comments =
         new ArrayList<>(List.of("This job continues the model of " + job.name() + "."));
-    if (Exchanges.areIn(job.spec()) && job.spec().data().classes() != null) {
+    if (Trait.COUNTS_CLASSES.holdsFor(job.spec()) && job.spec().data().classes() != null) {
       comments.add("Add any new classes. Those without new records are kept.");
     }
     boolean continues = view.modelDirectory() != null && job.spec().analysis() == null;

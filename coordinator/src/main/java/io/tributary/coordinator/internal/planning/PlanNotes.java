@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -95,7 +94,7 @@ final class PlanNotes {
 
   /** Notes who does not take part, and what the others merge. */
   void attendance(Answers answers, List<Facts.Site> away) {
-    SortedMap<String, String> reasons = new TreeMap<>();
+    Map<String, String> reasons = new TreeMap<>();
     List<String> small = answers.sites(Willingness.TOO_SMALL::equals);
     List<String> merging = new ArrayList<>();
     SortedSet<String> columns = new TreeSet<>();

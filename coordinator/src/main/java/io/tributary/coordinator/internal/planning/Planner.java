@@ -2,11 +2,11 @@ package io.tributary.coordinator.internal.planning;
 
 import io.tributary.common.base.FittedRounds;
 import io.tributary.common.base.Submission;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.older.EarlierDefaults;
 import io.tributary.common.older.StatedTimes;
+import io.tributary.common.program.Trait;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -106,7 +106,7 @@ public final class Planner {
     // The notes need the answers to tell what sites merge, and whom a fallback has won.
     boolean asks =
         facts.purpose() != Facts.Purpose.START
-            || Exchanges.sumTableExactly(chosen)
+            || Trait.EXACT_TABLE_MODEL.holdsFor(chosen)
             || !chosen.equals(known.get(0));
     Answers answers =
         asks

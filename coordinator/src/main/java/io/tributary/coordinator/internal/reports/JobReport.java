@@ -5,7 +5,6 @@ import static io.tributary.common.page.Sheet.row;
 
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.ScoreWords;
@@ -14,6 +13,7 @@ import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Cell;
 import io.tributary.common.page.Sheet.Look;
 import io.tributary.common.page.Sheet.Section;
+import io.tributary.common.program.Trait;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.store.Sha256;
 import io.tributary.coordinator.JobView;
@@ -199,7 +199,7 @@ public final class JobReport {
   }
 
   private Section verifiedLog() {
-    if (Exchanges.areIn(row.spec())) {
+    if (Trait.EXTRA_STEPS.holdsFor(row.spec())) {
       return verifiedLogWithExchanges();
     }
     Set<String> models =

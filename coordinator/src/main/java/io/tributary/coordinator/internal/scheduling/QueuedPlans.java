@@ -2,8 +2,8 @@ package io.tributary.coordinator.internal.scheduling;
 
 import io.tributary.common.audit.Audit;
 import io.tributary.common.base.Submission;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.history.PlanNote;
+import io.tributary.common.program.Trait;
 import io.tributary.coordinator.internal.planning.Answers;
 import io.tributary.coordinator.internal.planning.Facts;
 import io.tributary.coordinator.internal.planning.Plan;
@@ -120,7 +120,7 @@ final class QueuedPlans {
                 ? stored.stated(row)
                 : Optional.empty());
     if (!(Planner.mayChange(job)
-            || (membership.isDeployed() && Exchanges.sumTableExactly(row.spec())))
+            || (membership.isDeployed() && Trait.EXACT_TABLE_MODEL.holdsFor(row.spec())))
         || ledger.head(row.runId()).isPresent()
         || !ledger.answers(row.runId()).isEmpty()) {
       return Optional.of(row);

@@ -25,7 +25,7 @@ import io.tributary.coordinator.internal.scheduling.ActiveJobs.Job;
 import io.tributary.coordinator.internal.sites.BaseSender;
 import io.tributary.coordinator.internal.sites.ConnectedSites;
 import io.tributary.coordinator.internal.views.JobViews;
-import io.tributary.coordinator.job.DataCoverage;
+import io.tributary.coordinator.job.JobNote;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.job.Pace;
@@ -340,7 +340,7 @@ public final class ServedJobs implements Jobs {
     if (hasWaited) {
       active
           .find(row.runId())
-          .ifPresent(job -> job.runner().startWithout(row.spec().round().cohort()));
+          .ifPresent(job -> job.runner().sites().startWithout(row.spec().round().cohort()));
     }
   }
 
@@ -489,11 +489,11 @@ public final class ServedJobs implements Jobs {
       return Kinds.with(
           Kinds.with(summary, "outcome", ShownState.FAILED.toString()), "reason", row.reason());
     }
-    List<String> lines = new ArrayList<>(absence(row).stream().toList());
+    List<JobNote> lines = new ArrayList<>(absence(row).map(JobNote::warning).stream().toList());
     if (active.membership().isDeployed() && row.state().isEnded()) {
       lines.addAll(views.notes(row, List::of));
     }
-    return Kinds.with(summary, "remark", DataCoverage.appended(summary.remark(), lines));
+    return Kinds.with(summary, "remark", JobNote.appended(summary.remark(), lines));
   }
 
   private Optional<String> absence(JobRow row) {

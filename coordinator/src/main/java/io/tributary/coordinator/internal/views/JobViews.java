@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import io.tributary.common.base.JobMethod;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.history.PlanNote;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.job.internal.ValidationJob;
@@ -45,6 +46,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -181,7 +183,7 @@ public final class JobViews {
             : checkpointNotes.computeIfAbsent(
                 row.runId() + " " + best,
                 any -> new BestRound(row.spec(), records(ledger, row)).notesOn(best));
-    return Stream.concat(checkpoint.stream(), typedNotes(row, recent).stream()).toList();
+    return Stream.concat(checkpoint.stream(), notes(row, recent).stream()).toList();
   }
 
   /** Returns each site's part in a job's model, given the job's newest records. */
@@ -221,7 +223,7 @@ public final class JobViews {
    *
    * @param recent gives the newest records of a job that goes on
    */
-  public List<JobNote> typedNotes(JobRow row, Supplier<List<RoundRecord>> recent) {
+  public List<JobNote> notes(JobRow row, Supplier<List<RoundRecord>> recent) {
     if (endedNotes.size() > MAX_LISTED) {
       endedNotes.clear();
     }
@@ -230,10 +232,6 @@ public final class JobViews {
             ? endedNotes.computeIfAbsent(row.runId(), any -> notesOf(row, records(ledger, row)))
             : notesOf(row, recent.get());
     return Stream.concat(modelNotes.of(row, recent).all().stream(), ofJob.stream()).toList();
-  }
-
-  public List<String> notes(JobRow row, Supplier<List<RoundRecord>> recent) {
-    return typedNotes(row, recent).stream().map(JobNote::text).toList();
   }
 
   private List<JobNote> notesOf(JobRow row, List<RoundRecord> records) {
@@ -246,7 +244,19 @@ public final class JobViews {
             any ->
                 JobMethod.warnings(
                     stored.stated(row).orElseGet(() -> StatedJob.copyOf(row.spec())), row.spec()));
-    List<JobNote> notes = new ArrayList<>(stored.note(row).map(JobNote::ofOlder).stream().toList());
+    List<JobNote> notes = new ArrayList<>();
+    stored.notes(row).stream()
+        .filter(note -> note.kind() != PlanNote.Kind.LEFT_OUT) // the job's missing sites say that
+        .flatMap(
+            note ->
+                note
+                    .after(
+                        ledger.contributors(row.runId()).stream()
+                            .map(SiteName::value)
+                            .collect(Collectors.toSet()))
+                    .stream())
+        .map(JobNote::of)
+        .forEach(notes::add);
     method.stream().map(JobNote::warning).forEach(notes::add);
     notes.addAll(coverage.notes(row.state(), () -> stored.stated(row)));
     return notes;

@@ -39,11 +39,7 @@ public final class ModelNotes {
   private final Map<List<Object>, Found> known = Collections.synchronizedMap(new NewestMap<>(64));
 
   /** The notes, and the sites of an ended job that sent something which is not in its model. */
-  public record Found(List<JobNote> all, List<String> discarded) {
-    public List<String> notes() {
-      return all.stream().map(JobNote::text).toList();
-    }
-  }
+  public record Found(List<JobNote> all, List<String> discarded) {}
 
   public ModelNotes(Ledger ledger, Path home) {
     this.ledger = ledger;
