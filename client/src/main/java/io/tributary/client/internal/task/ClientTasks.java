@@ -46,7 +46,6 @@ import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireConnection;
 import io.tributary.common.wire.v1.BaseOffer;
 import io.tributary.common.wire.v1.CheckRequest;
-import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.JobNews;
 import io.tributary.common.wire.v1.LogEntries;
 import io.tributary.common.wire.v1.OutcomeCode;
@@ -108,7 +107,6 @@ public final class ClientTasks {
   public static final int MAX_UNANSWERED = 3;
 
   private static final int MAX_ASKED = 12;
-  private static final long RENEW_MILLIS = 3_600_000;
 
   private static final Logger LOG = LoggerFactory.getLogger(ClientTasks.class);
 
@@ -128,7 +126,7 @@ public final class ClientTasks {
   private ClientTask late; // work that goes on without an open task; else null
   private final Deque<Asked> asked = new ArrayDeque<>(); // the newest first
   private UpdateTerms lastTerms;
-  private long nextRenewalMillis;
+  private final Reservations reservations;
   private boolean missesReceipt; // of an update that the outbox has lost: one may come unasked
 
   /** A task that has ended, for the site's page. */
@@ -142,7 +140,7 @@ public final class ClientTasks {
   private long awaitedSinceMillis;
   private long bytesSentAtLastCheck;
   private CompletableFuture<Void> transfer; // of the update's chunks, while they go out
-  private final Map<CheckRequest, Long> checks = new LinkedHashMap<>(); // that wait, since when
+  private final WaitingChecks checks;
   private boolean useful;
   private String refusalByBudget;
 
@@ -190,6 +188,9 @@ public final class ClientTasks {
                     new SiteMasks(
                         setup, admission.datasets(), given, storage.logs(), ports.clock(), crash));
     this.storage = storage;
+    this.reservations = new Reservations(storage.account(setup.site()), masks);
+    this.checks =
+        new WaitingChecks(admission, consent, ports.clock(), answer -> connection.send(answer));
     this.agentThread = agentThread;
     this.crash = crash;
     this.current = storage.restore().map(ClientTask::restored).orElse(null);
@@ -267,7 +268,7 @@ public final class ClientTasks {
   /** The coordinator tells of a job, or asks about it. */
   public void heard(JobNews news) {
     consent.heard(news);
-    nextRenewalMillis = 0;
+    reservations.renewSoon();
     reconsider();
   }
 
@@ -275,28 +276,14 @@ public final class ClientTasks {
   public void logged(LogEntries log) {
     consent.logged(log);
     if (log.getEnded()) {
-      freeBudget(log.getRunId());
+      reservations.freeBudget(log.getRunId());
       training.deleteResults(log.getRunId());
-    }
-  }
-
-  private void freeBudget(String run) {
-    try {
-      storage.account(setup.site()).ended(run);
-    } catch (IOException e) {
-      LOG.warn("run={} its rounds to come stay reserved: {}", run, e.toString());
     }
   }
 
   /** Acts on data that has been read or mended meanwhile. Cheap while nothing waits for that. */
   public void lookAgain() {
-    checks
-        .entrySet()
-        .removeIf(
-            check ->
-                answered(
-                    check.getKey(),
-                    ports.clock().millis() - check.getValue() < TaskAdmission.ANSWER_MILLIS));
+    checks.lookAgain();
     if (consent.lookAgain()) {
       reconsider();
     }
@@ -304,22 +291,7 @@ public final class ClientTasks {
       begin(current, waits.offer(), waits.model());
       answer(current, waits.model());
     }
-    if (ports.clock().millis() >= nextRenewalMillis) {
-      nextRenewalMillis = ports.clock().millis() + RENEW_MILLIS;
-      consent.unfinishedRuns().forEach(this::renew);
-    }
-  }
-
-  /** A run may wait for other sites for longer than keys and reservations last without a task. */
-  private void renew(String run) {
-    try {
-      storage.account(setup.site()).stillWanted(run);
-      if (masks.isPresent()) {
-        masks.get().stillWanted(run);
-      }
-    } catch (IOException e) {
-      LOG.warn("run={} its key and its reservation are not renewed: {}", run, e.toString());
-    }
+    reservations.renewIfDue(ports.clock().millis(), consent.unfinishedRuns());
   }
 
   /** The answer to the job leaves before that to the task, so that a decline costs no attempt. */
@@ -469,19 +441,7 @@ public final class ClientTasks {
 
   /** Answers whether this site could take part in a job; the task at hand goes on. */
   public void check(CheckRequest request) {
-    if (!answered(request, checks.size() < MAX_ASKED)) {
-      checks.put(request, ports.clock().millis());
-    }
-  }
-
-  private boolean answered(CheckRequest request, boolean mayWait) {
-    Optional<Envelope> answer =
-        admission.answer(
-            request,
-            consent.objection(request.getJobJson().toByteArray(), !request.getTentative()),
-            mayWait);
-    answer.ifPresent(connection::send);
-    return answer.isPresent();
+    checks.add(request);
   }
 
   // ---- the offer and its model ----
@@ -1101,7 +1061,7 @@ public final class ClientTasks {
     } catch (IOException e) {
       LOG.warn("run={} its state is not deleted: {}", run, e.toString());
     }
-    freeBudget(run);
+    reservations.freeBudget(run);
     training.deleteResults(run);
     if (waitingOffer != null && waitingOffer.getKey().getRunId().equals(run)) {
       waitingOffer = null;
