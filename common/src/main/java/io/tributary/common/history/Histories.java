@@ -88,6 +88,7 @@ public final class Histories {
                 null,
                 null,
                 null,
+                null,
                 null));
   }
 

@@ -214,6 +214,7 @@ class HeadPoolingTest {
                     null,
                     null,
                     null,
+                    null,
                     null));
     EmbeddedHistory.write(
         new HistoryFile(Histories.digestOfExport(out), history), out.resolve(config));
