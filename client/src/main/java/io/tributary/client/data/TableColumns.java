@@ -39,7 +39,8 @@ public final class TableColumns {
                 .map(name -> AnalysisRules.Variable.named(name).feature())
                 .toList(),
             rules.variables().stream().map(AnalysisRules.Variable::feature).toList(),
-            isLabel(exact, rules.outcome()));
+            isLabel(exact, rules.outcome()),
+            rules.trees() != null);
     repeatsPersons =
         exact.source().person() != null
             && IntStream.range(0, exact.rows())
@@ -100,7 +101,8 @@ public final class TableColumns {
     Table exact = table.exact();
     int[] all = IntStream.range(0, exact.rows()).toArray();
     TableReading read =
-        new TableReading(exact, all, List.of(), List.of(outcome.feature()), isLabel(exact, outcome))
+        new TableReading(
+                exact, all, List.of(), List.of(outcome.feature()), isLabel(exact, outcome), false)
             .understood();
     read.problems(false).forEach(warnings);
     return read.exactColumns(all).get(0);
@@ -120,6 +122,11 @@ public final class TableColumns {
   /** Returns the rows that it reads, with all of their columns. */
   public SiteData data() {
     return new SiteData(exact, rows);
+  }
+
+  /** How the analysis reads the table. */
+  public TableReading reading() {
+    return reading;
   }
 
   /** What a coordinator may hear of it. */
@@ -150,6 +157,8 @@ public final class TableColumns {
     for (double[] column : columns.subList(0, onlyPresent)) {
       Arrays.setAll(column, row -> Double.isNaN(column[row]) ? Double.NaN : 0);
     }
+    double[] last = columns.get(columns.size() - 1); // trees leave out a rare class that they lack
+    Arrays.setAll(last, row -> Double.isInfinite(last[row]) ? Double.NaN : last[row]);
     Collections.rotate(columns, -onlyPresent);
     return columns;
   }

@@ -42,6 +42,7 @@ public final class TableReading {
   private final List<String> jobNames;
   private final Map<String, String> mistyped; // entries of data.columns, by the job's names
   private final boolean labelled;
+  private final boolean predicts;
   private final List<String> unread; // names of the table to suggest for a missing column
 
   private final int[] usable;
@@ -56,7 +57,15 @@ public final class TableReading {
    * @param label null where rows need none
    */
   public TableReading(Table table, IntStream rows, List<Feature> features, Label label) {
-    this(table, rows, features, label == null ? null : label.column(), label != null, null, 0);
+    this(
+        table,
+        rows,
+        features,
+        label == null ? null : label.column(),
+        label != null,
+        null,
+        0,
+        false);
   }
 
   /**
@@ -64,13 +73,15 @@ public final class TableReading {
    *
    * @param onlyPresent columns before the others, of which it only matters whether they have a
    *     value
+   * @param predicts whether the last column is the outcome of a predictor
    */
   TableReading(
       Table table,
       int[] rows,
       List<Feature> onlyPresent,
       List<Feature> columns,
-      boolean endsWithLabel) {
+      boolean endsWithLabel,
+      boolean predicts) {
     this(
         table,
         IntStream.of(rows),
@@ -81,12 +92,21 @@ public final class TableReading {
         endsWithLabel ? columns.get(columns.size() - 1) : null,
         true,
         null,
-        onlyPresent.size());
+        onlyPresent.size(),
+        predicts);
   }
 
   /** Looks at some rows, or pictures, as a model reads them. */
   public TableReading(Table table, IntStream rows, TableConfig model) {
-    this(table, rows, model.features(), model.label().column(), true, model.image(), 0);
+    this(
+        table,
+        rows,
+        model.features(),
+        model.label().column(),
+        true,
+        model.image(),
+        0,
+        model.image() == null);
   }
 
   private TableReading(
@@ -96,7 +116,8 @@ public final class TableReading {
       Feature label,
       boolean labelled,
       ImageSize image,
-      int onlyPresent) {
+      int onlyPresent,
+      boolean predicts) {
     if (image != null && !table.holdsPictures()) {
       throw DataErrors.failed(
           "the job reads images but "
@@ -107,6 +128,7 @@ public final class TableReading {
     this.image = image;
     this.table = table;
     this.labelled = labelled;
+    this.predicts = predicts;
     this.jobNames =
         Stream.concat(features.stream(), Stream.ofNullable(label)).map(Feature::name).toList();
     this.mistyped = table.mistyped(jobNames);
@@ -114,7 +136,7 @@ public final class TableReading {
     this.findings = new ColumnFindings[fields.length];
     for (int f = 0; f < fields.length; f++) {
       boolean isLabel = f == features.size();
-      findColumn(f, isLabel ? label : features.get(f), isLabel);
+      findColumn(f, isLabel ? label : features.get(f), isLabel, predicts && f == fields.length - 1);
     }
     Set<Integer> read = Stream.of(fields).map(field -> field.column()).collect(Collectors.toSet());
     List<String> others =
@@ -128,7 +150,7 @@ public final class TableReading {
     this.usable = rows.filter(row -> count(row, onlyPresent)).toArray();
   }
 
-  private void findColumn(int index, Feature feature, boolean isLabel) {
+  private void findColumn(int index, Feature feature, boolean isLabel, boolean isPredicted) {
     DataSource.Column here = table.entries().of(feature.name(), isLabel);
     // Rows to predict for may lack the columns of other entries, so they get a warning only.
     DataProblem mistyping =
@@ -145,7 +167,13 @@ public final class TableReading {
         new ColumnConversion(
             feature, here, column, column < 0 ? null : table.cellsOf(column), table.isByRecord());
     findings[index] =
-        new ColumnFindings(table, fields[index], isLabel, found == Vocabulary.AMBIGUOUS, mistyping);
+        new ColumnFindings(
+            table,
+            fields[index],
+            isLabel,
+            isPredicted && feature.categorical(),
+            found == Vocabulary.AMBIGUOUS,
+            mistyping);
   }
 
   private boolean count(int row, int onlyPresent) {
@@ -379,6 +407,33 @@ public final class TableReading {
         .filter(ColumnFindings::needsEntry)
         .map(found -> found.proposal(unread))
         .toList();
+  }
+
+  /**
+   * For each column that could take more values, the unlisted ones that so many persons have, the
+   * commonest first.
+   *
+   * @param rows those that it has looked at
+   */
+  public Map<String, List<String>> commonUnlisted(int[] rows, int minPersons) {
+    Map<String, List<String>> common = new TreeMap<>();
+    for (int f = 0; f < fields.length; f++) {
+      int column = fields[f].column();
+      common.put(
+          jobNames.get(f),
+          findings[f].commonUnlisted(
+              IntStream.of(rows), row -> table.cellAt(row, column), minPersons));
+    }
+    common.values().removeIf(List::isEmpty);
+    return common;
+  }
+
+  /** Whether a predictor lacks classes that these rows need, while it can read all else. */
+  public boolean lacksOnlyClasses() {
+    return predicts
+        && fields[fields.length - 1].feature().categorical()
+        && missingColumns().isEmpty()
+        && check().unknownValues().keySet().equals(Set.of(jobNames.get(fields.length - 1)));
   }
 
   /** The job's names of the columns that the table lacks. */

@@ -168,4 +168,24 @@ class TableReadingTest {
     assertThat(read(number("3000", 1_000.0, 3_000.0, 5_000.0), doubtful).check().refusal())
         .isNotNull();
   }
+
+  @Test
+  void aSitesOwnValuesAreNoOtherCoding() throws IOException {
+    Feature operations = category("hernia", "appendix", "bowel");
+    assertThat(read(operations, inTurn("ENT")).check().refusal()).isNull();
+    assertThat(read(operations, inTurn("cataract", "glaucoma")).check().refusal()).isNull();
+    assertThat(read(category("day"), inTurn("A", "B")).check().refusal()).isNull();
+    assertThat(read(category("female", "male"), inTurn("F")).check().refusal()).isNotNull();
+    assertThat(read(category("no", "yes"), inTurn("0")).check().refusal()).isNotNull();
+  }
+
+  @Test
+  void longerWaitsAndCodesAreNoOtherUnit() throws IOException {
+    Feature minutes = number("15", 2.0, 15.0, 60.0);
+    assertThat(read(minutes, row -> 20 + row).problems()).isEmpty();
+    for (int code : new int[] {-1, 0, 999}) {
+      assertThat(read(minutes, row -> row < 40 ? row : code).problems()).isEmpty();
+    }
+    assertThat(read(minutes, row -> 60 * (row % 40)).check().otherUnits()).containsExactly("k");
+  }
 }

@@ -13,6 +13,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Turns the cells of one of a site's columns into a job's numbers and categories. Immutable. */
 public final class ColumnConversion {
+  /**
+   * Knots that lie so many times apart are those of a wait or a cost, in which sites differ much.
+   */
+  private static final int WIDE_KNOTS = 4;
+
+  /** How many times beyond such knots a site's usual number may be. */
+  private static final int WIDE_MARGIN = 3;
+
   /** What a cell becomes if its row is left out. */
   public static final float DROPPED = Float.NaN;
 
@@ -29,6 +37,7 @@ public final class ColumnConversion {
   private final float unseen; // what a cell becomes that is none of the values
   private final float[] gapNumbers;
   private final float[] byWord;
+  private final SiteWords site;
   private final Map<Float, Float> byCode = new HashMap<>(); // for codes whose spelling was not kept
 
   /**
@@ -59,6 +68,9 @@ public final class ColumnConversion {
         feature.unseen() == null ? UNKNOWN : (float) feature.values().indexOf(feature.unseen());
     gapNumbers = new float[here.gaps().size()];
     plain = !feature.categorical() && factor == 1 && offset == 0 && gapNumbers.length == 0;
+    List<String> known = feature.categorical() ? feature.values() : List.of();
+    Vocabulary values = Vocabulary.ofValues(known);
+    site = new SiteWords(here, values);
     if (cells == null) {
       byWord = new float[0];
       return;
@@ -67,9 +79,7 @@ public final class ColumnConversion {
     for (int i = 0; i < gapNumbers.length; i++) {
       gapNumbers[i] = cells.statedNumber(here.gaps().get(i));
     }
-    List<String> known = feature.categorical() ? feature.values() : List.of();
-    Vocabulary values = Vocabulary.ofValues(known);
-    SiteWords site = new SiteWords(here, values);
+
     List<String> words = cells.words();
     byWord = new float[words.size()];
     for (int i = 0; i < byWord.length; i++) {
@@ -121,6 +131,11 @@ public final class ColumnConversion {
   /** The value that fills a missing one, {@link Pieces#MISSING}, or {@link #DROPPED}. */
   public float gap() {
     return gap;
+  }
+
+  /** A cell's text after the site's own mapping. */
+  String renamed(String text) {
+    return site.renamed(text);
   }
 
   private float converted(float number) {
@@ -191,13 +206,20 @@ public final class ColumnConversion {
 
   /**
    * Whether a number would point to another unit if most were like it. A unit changes a number by a
-   * factor, so a year or a latitude just beyond the knots does not.
+   * factor, so a year or a latitude just beyond the knots does not, nor does a code such as −1.
    */
   boolean suggestsOtherUnit(float value) {
-    return feature.knots() == null
-        ? isOutside(value)
-        : value < firstKnot() - Math.abs(firstKnot()) / 10
-            || value > lastKnot() + Math.abs(lastKnot()) / 10;
+    if (feature.knots() == null) {
+      return isOutside(value);
+    }
+    if (firstKnot() >= 0 && value < 0) {
+      return false;
+    }
+    if (firstKnot() >= 0 && lastKnot() >= WIDE_KNOTS * firstKnot()) {
+      return (value > 0 && value < firstKnot() / WIDE_MARGIN) || value > lastKnot() * WIDE_MARGIN;
+    }
+    return value < firstKnot() - Math.abs(firstKnot()) / 10
+        || value > lastKnot() + Math.abs(lastKnot()) / 10;
   }
 
   private double firstKnot() {

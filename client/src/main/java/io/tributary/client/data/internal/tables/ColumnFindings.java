@@ -7,6 +7,7 @@ import io.tributary.client.data.DateOrder;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.cells.NumberStyle;
 import io.tributary.client.data.cells.Numeral;
+import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.cells.Words;
 import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.common.config.ClosestName;
@@ -25,7 +26,9 @@ import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.function.IntFunction;
+import java.util.function.IntUnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -44,11 +47,13 @@ public final class ColumnFindings {
   private final DataSource.Column here;
   private final int column;
   private final boolean isLabel;
+  private final boolean dropsRareClasses;
   private final boolean ambiguous;
   private final @Nullable DataProblem mistyping;
 
   private final Map<Integer, Integer> unknownCells = new LinkedHashMap<>(); // with their first rows
   private final Map<Integer, Long> unknownCounts = new HashMap<>(); // by cell
+  private final Map<String, PersonCount> unknownClasses = new HashMap<>(); // by value key
   private final PersonCount withUnknown = new PersonCount(SiteCheck.LEAST_COUNT);
   private final PersonCount withGap = new PersonCount(SiteCheck.LEAST_COUNT);
   private final boolean[] occurs; // each value of a category
@@ -63,10 +68,14 @@ public final class ColumnFindings {
   private float most = Float.NEGATIVE_INFINITY;
   private long outside;
   private int firstOutside;
+  private float lastOutside;
+  private boolean outsideVaries;
 
   /**
    * Begins with no rows.
    *
+   * @param dropsRareClasses whether it has a predictor's classes, so that the rows of a rare one
+   *     that the job lacks may be left out
    * @param ambiguous whether two columns of the table have the name
    * @param mistyping what to report if the site's entry for the column has a typing error
    */
@@ -74,6 +83,7 @@ public final class ColumnFindings {
       Table table,
       ColumnConversion conversion,
       boolean isLabel,
+      boolean dropsRareClasses,
       boolean ambiguous,
       @Nullable DataProblem mistyping) {
     this.table = table;
@@ -82,6 +92,7 @@ public final class ColumnFindings {
     this.here = conversion.here();
     this.column = conversion.column();
     this.isLabel = isLabel;
+    this.dropsRareClasses = dropsRareClasses;
     this.ambiguous = ambiguous;
     this.mistyping = mistyping;
     this.occurs = new boolean[feature.categorical() ? feature.values().size() : 0];
@@ -102,7 +113,54 @@ public final class ColumnFindings {
 
   /** The number of cells that the job cannot read, or would read wrongly. */
   public long unreadableCells() {
-    return isMisread() ? numbers : unknown - unseenCells();
+    return isMisread() ? numbers : hasOnlyRareUnknownClasses() ? 0 : unknown - unseenCells();
+  }
+
+  private boolean hasOnlyRareUnknownClasses() {
+    return !unknownClasses.isEmpty()
+        && unknownClasses.size() < MAX_COUNTED_VALUES
+        && unknown < numbers
+        && unknownClasses.values().stream().noneMatch(PersonCount::isEnough)
+        && !hasOtherCoding();
+  }
+
+  /**
+   * Returns the values that the job could list as well, the commonest first. Each is in a spelling
+   * that so many persons have, since a rarer spelling would tell of those who have it.
+   *
+   * @param rows those that were counted
+   * @param cells gives a row's cell in this column
+   */
+  public List<String> commonUnlisted(IntStream rows, IntUnaryOperator cells, int minPersons) {
+    if (unknown == 0 || (feature.unseen() == null && !dropsRareClasses) || hasOtherCoding()) {
+      return List.of();
+    }
+    Map<Integer, String> words = new HashMap<>();
+    Map<String, PersonCount> holders = new TreeMap<>();
+    rows.forEach(
+        row -> {
+          int cell = cells.applyAsInt(row);
+          if (ColumnCells.wordOf(cell) >= 0
+              && conversion.listedValue(cell) == ColumnConversion.UNKNOWN) {
+            String word =
+                words.computeIfAbsent(cell, any -> Words.tidy(conversion.renamed(text(row))));
+            holders
+                .computeIfAbsent(word, any -> new PersonCount(minPersons))
+                .add(table.person(row));
+          }
+        });
+    Vocabulary listed = Vocabulary.ofValues(feature.values());
+    Map<String, Long> common = new TreeMap<>();
+    holders.forEach(
+        (word, persons) -> {
+          if (persons.isEnough() && Feature.isWord(word) && !listed.contains(word)) {
+            common.put(word, (long) persons.rows());
+          }
+        });
+    return Vocabulary.merged(common).entrySet().stream()
+        .sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
+        .map(Map.Entry::getKey)
+        .toList();
   }
 
   /** The number of cells that count as the job's value for unseen ones. */
@@ -150,6 +208,7 @@ public final class ColumnFindings {
       OtherCoding coding = new OtherCoding(feature, occurs, words);
       otherCoding =
           (here.values().isEmpty() && coding.isShifted())
+              || (dropsRareClasses && coding.replacesClass())
               || (isMostlyUnknown() && coding.replacesValues());
     }
     return Boolean.TRUE.equals(otherCoding);
@@ -211,6 +270,13 @@ public final class ColumnFindings {
     if (value == ColumnConversion.UNKNOWN) {
       unknown++;
       withUnknown.add(table.person(row));
+      if (dropsRareClasses && unknownClasses.size() < MAX_COUNTED_VALUES) {
+        unknownClasses
+            .computeIfAbsent(
+                Words.valueKey(conversion.renamed(text(row))),
+                any -> new PersonCount(SiteCheck.LEAST_COUNT))
+            .add(table.person(row));
+      }
       if (unknownCells.size() < MAX_COUNTED_VALUES || unknownCells.containsKey(cells[column])) {
         unknownCells.putIfAbsent(cells[column], row);
         unknownCounts.merge(cells[column], 1L, Long::sum);
@@ -230,14 +296,21 @@ public final class ColumnFindings {
     sum += value;
     least = Math.min(least, value);
     most = Math.max(most, value);
-    if (conversion.suggestsOtherUnit(value) && outside++ == 0) {
-      firstOutside = row;
+    if (conversion.suggestsOtherUnit(value)) {
+      if (outside++ == 0) {
+        firstOutside = row;
+      } else {
+        outsideVaries |= value != lastOutside;
+      }
+      lastOutside = value;
     }
     return true;
   }
 
   private boolean hasOtherUnit() {
-    return 2 * outside > numbers || isTooSmall();
+    // One number apart from usual ones is a code, such as 999.
+    boolean isCode = feature.knots() != null && !outsideVaries && outside < numbers;
+    return (2 * outside > numbers && !isCode) || isTooSmall();
   }
 
   /**
@@ -344,7 +417,19 @@ public final class ColumnFindings {
               "%s is none of the job's values in %s of %s rows, so the model gains little from it there: list more values in the job, or map them by data.columns.%s.values in the site's file"
                   .formatted(here.name(), unknown, unknown + numbers, feature.name())));
     }
-    if (unknown > unseenCells()) {
+    // A score must be that of all rows, so only training leaves a class out.
+    if (instead == null && hasOnlyRareUnknownClasses()) {
+      problems.add(
+          at(
+              Severity.WARNING,
+              unknownCells.values().iterator().next(),
+              "%s has \"%s\", which is none of the job's classes, so these rows are left out: %s. To keep them, map them by data.columns.%s.values in the site's file"
+                  .formatted(
+                      here.name(),
+                      String.join("\", \"", unknownWords()),
+                      unknown,
+                      feature.name())));
+    } else if (unknown > unseenCells()) {
       boolean skipped = instead != null && !isLabel && !hasOtherCoding();
       List<String> words = unknownWords();
       String remedy =

@@ -1,5 +1,6 @@
 package io.tributary.client.data.internal.tables;
 
+import io.tributary.client.data.cells.Numeral;
 import io.tributary.client.data.cells.Words;
 import io.tributary.common.model.Feature;
 import io.tributary.common.wire.SiteCheck;
@@ -26,6 +27,12 @@ final class OtherCoding {
   private static final int MIN_SHIFTED_CELLS = 5;
 
   private static final Pattern SMALL_NUMBER = Pattern.compile("-?[0-9]{1,2}");
+
+  /** Letters that are no Roman numeral. */
+  private static final Pattern WORD = Pattern.compile("(?![ivx]+$)\\p{L}+");
+
+  /** A value with less of the unseen cells may be a typing error. */
+  private static final double MIN_USUAL_SHARE = 0.05;
 
   private final Feature feature;
   private final List<String> known;
@@ -78,7 +85,58 @@ final class OtherCoding {
   boolean replacesValues() {
     return unseenCells >= SiteCheck.LEAST_COUNT
         && 2 * absent.size() >= known.size()
-        && !areMoreOfTheSame();
+        && !areMoreOfTheSame()
+        && (feature.unseen() == null || !areOwnValues());
+  }
+
+  /**
+   * Whether one of two classes never occurs, while another word recurs. That may well be the site's
+   * word for its few cases, which must not be left out.
+   */
+  boolean replacesClass() {
+    return known.size() == 2
+        && !absent.isEmpty()
+        && (unseen.values().stream().anyMatch(cells -> cells > 1) || hasInitials());
+  }
+
+  /**
+   * Whether they are what a special clinic has. Another coding has initials, values of another
+   * form, or one word for each of several that it replaces.
+   */
+  private boolean areOwnValues() {
+    if (known.size() < 2) {
+      return true; // the drafter's constant shows no coding
+    }
+    List<String> usual =
+        unseen.entrySet().stream()
+            .filter(value -> value.getValue() >= MIN_USUAL_SHARE * unseenCells)
+            .map(Map.Entry::getKey)
+            .toList();
+    if (usual.size() == 1) {
+      return !hasInitials()
+          && known.stream().anyMatch(value -> isNumber(value) == isNumber(usual.get(0)));
+    }
+    return usual.size() != absent.size()
+        && unseen.size() != absent.size()
+        && known.stream().map(OtherCoding::form).anyMatch("word"::equals)
+        && mostHaveForm(Set.of("word"));
+  }
+
+  private static boolean isNumber(String value) {
+    return Numeral.of(value).isNumber();
+  }
+
+  private boolean hasInitials() {
+    return absent.stream()
+        .map(Words::valueKey)
+        .anyMatch(
+            lost ->
+                unseen.keySet().stream()
+                    .anyMatch(own -> isInitial(own, lost) || isInitial(lost, own)));
+  }
+
+  private static boolean isInitial(String letter, String word) {
+    return letter.length() == 1 && word.startsWith(letter) && WORD.matcher(word).matches();
   }
 
   private boolean areMoreOfTheSame() {
@@ -87,12 +145,16 @@ final class OtherCoding {
         known.size() >= MANY_WORDS
             || (known.size() >= MANY_CODES && forms.stream().allMatch(form -> form.contains("9")))
             || forms.stream().allMatch(form -> form.contains("999"));
+    return many && mostHaveForm(forms);
+  }
+
+  private boolean mostHaveForm(Set<String> forms) {
     long alike =
         unseen.entrySet().stream()
             .filter(value -> forms.contains(form(value.getKey())))
             .mapToLong(Map.Entry::getValue)
             .sum();
-    return many && 2 * alike > unseenCells;
+    return 2 * alike > unseenCells;
   }
 
   /** Returns 99999 for 98103, A9 for V58, 9 for 7 and for 12, and "word" for a word or several. */
