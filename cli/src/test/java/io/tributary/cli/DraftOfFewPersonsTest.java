@@ -122,6 +122,9 @@ class DraftOfFewPersonsTest {
     "k, Dr. Berg|Dr. Lund|Dr. Roth, true",
     "k, Anna Berg|Uma Lund|Zed Roth, true",
     "k, Heart Failure|Lung Cancer|Renal Colic, false",
+    "last, smith|garcia|nguyen, true",
+    "nameLast, Berg|Okafor|Lund, true",
+    "county, Jackson|Johnson|Lee, false",
     "drug_name, Aspirin|Heparin|Insulin, false",
     "saw_doctor, Yes|No|Unsure, false"
   })

@@ -209,4 +209,22 @@ class TableDraftTest {
                 0, "predict --data ~t.csv --model " + run.resolve("out/coordinator/runs/y/models")))
         .contains(",'=1+1,", ",-3.5,");
   }
+
+  @Test
+  void aCountWithHeapsStaysANumber() throws IOException {
+    Function<Random, Object> heap = oneOf(0, 0, 0, 0, 35, 89, 157, 179, 311, 365);
+    assertThat(drafted("k", r -> r.nextBoolean() ? r.nextInt(366) : heap.apply(r)))
+        .contains("knots:");
+  }
+
+  @Test
+  void aPredictorKeepsAConstantUnlessItIsADateOrNamesTheSite() throws IOException {
+    assertThat(draft("hospital", i -> "north")).contains("left out: hospital");
+    assertThat(draft("k", i -> "2024-01-31")).contains("left out: k");
+    assertThat(draft("k", i -> "day"))
+        .contains("[day, unknown, other], gap: unknown, unseen: other");
+    String analysis = "job new --from ~t.csv --label y --analysis ";
+    assertThat(here.run(0, analysis + "trees")).contains("[day, other], unseen: other");
+    assertThat(here.run(0, analysis + "logistic")).contains("left out: k (the same");
+  }
 }

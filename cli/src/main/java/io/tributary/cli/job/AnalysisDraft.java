@@ -160,10 +160,12 @@ final class AnalysisDraft {
       listed("covariates", chosen, Map.of());
       return;
     }
+    List<ColumnProfile> candidates =
+        unused.stream().filter(column -> !isUselessConstant(column)).toList();
     Map<Integer, String> later =
-        LaterColumns.among(unused, outcome, time, eventValue, asked.method, columns.rows());
+        LaterColumns.among(candidates, outcome, time, eventValue, asked.method, columns.rows());
     List<String> doubtful =
-        unused.stream()
+        candidates.stream()
             .filter(
                 column ->
                     !later.containsKey(column.index()) && LaterColumns.isNamedAsOutcome(column))
@@ -349,6 +351,14 @@ final class AnalysisDraft {
   }
 
   private String category(ColumnProfile column, List<String> levels) {
+    return "{name: "
+        + shortForm(column)
+        + ", values: "
+        + JobDraft.words(allLevels(column, levels))
+        + "}";
+  }
+
+  private List<String> allLevels(ColumnProfile column, List<String> levels) {
     if (!column.isCategory()) {
       throw columns.refused(
           "has too many different values in "
@@ -356,7 +366,7 @@ final class AnalysisDraft {
               + " for a category: name another column");
     }
     columns.tellRare(column, column.rare(levels), NEEDS_ALL_LEVELS);
-    return "{name: " + shortForm(column) + ", values: " + JobDraft.words(levels) + "}";
+    return levels;
   }
 
   /**
@@ -399,6 +409,10 @@ final class AnalysisDraft {
 
   /** The lines of a column that no option names. */
   private List<String> unasked(ColumnProfile column, Map<Integer, String> later) {
+    if (isUselessConstant(column)) {
+      return List.of(
+          JobDraft.LEFT_OUT + OneLine.of(column.name()) + " (" + UnfitColumns.CONSTANT + ")");
+    }
     if (hasTooManyLevels(column)) {
       return List.of(
           JobDraft.LEFT_OUT
@@ -453,6 +467,11 @@ final class AnalysisDraft {
     return asked.method != Method.TREES && !column.holdsAmounts() && !column.isCategory();
   }
 
+  /** Only trees can read the values that other sites have in it. */
+  private boolean isUselessConstant(ColumnProfile column) {
+    return asked.method != Method.TREES && column.isConstant();
+  }
+
   private boolean isNumeric(ColumnProfile column) {
     return (column.holdsAmounts() && !(asked.method == Method.TABLE_ONE && isBinary(column)))
         || (column.isNumber() && hasTooManyLevels(column));
@@ -462,12 +481,13 @@ final class AnalysisDraft {
     if (isNumeric(column)) {
       return shortForm(column);
     }
-    if (asked.method != Method.TREES
-        || column.rare(column.keptValues()).equals(column.keptValues())) {
+    if (asked.method != Method.TREES) {
       return category(column);
     }
     List<String> kept =
-        columns.sharedValues(column).stream().sorted(ColumnRoles.EVENT_LAST).toList();
+        column.rare(column.keptValues()).equals(column.keptValues())
+            ? allLevels(column, ColumnRoles.levels(column))
+            : columns.sharedValues(column).stream().sorted(ColumnRoles.EVENT_LAST).toList();
     String other = DraftColumns.spelled("other", kept);
     Set<String> values = new LinkedHashSet<>(kept);
     values.add(other);

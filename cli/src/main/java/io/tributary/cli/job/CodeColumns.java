@@ -3,6 +3,7 @@ package io.tributary.cli.job;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -68,7 +69,7 @@ final class CodeColumns {
       return false;
     }
     List<Long> peaks = peaks(column);
-    if (peaks.size() < MIN_PEAKS) {
+    if (peaks.size() < MIN_PEAKS || fillsItsRange(column, peaks)) {
       return false;
     }
     // Three quarters of a few codes are often even by chance.
@@ -85,6 +86,23 @@ final class CodeColumns {
             .toArray();
     // An amount that was converted from another unit has steps that differ by 1 at most.
     return !round && distances[distances.length * 3 / 4] > distances[distances.length / 4] + 1;
+  }
+
+  /**
+   * A count may have heaps, above all at its bounds. But it takes most numbers between these, and
+   * most of the rows there lie beside the heaps.
+   */
+  private static boolean fillsItsRange(ColumnProfile column, List<Long> peaks) {
+    double min = column.amounts().getMin();
+    double max = column.amounts().getMax();
+    Set<Long> heaps = Set.copyOf(peaks);
+    return column.distinctNumbers() > Math.max(ColumnProfile.MAX_VALUES, (max - min) / 2)
+        && column
+                .numbers()
+                .filter(number -> number > min && number < max)
+                .map(number -> heaps.contains((long) number) ? -1 : 1)
+                .sum()
+            > 0;
   }
 
   /** The frequent numbers that deep valleys part from each other, ascending. */

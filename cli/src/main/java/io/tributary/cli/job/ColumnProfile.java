@@ -183,6 +183,11 @@ final class ColumnProfile {
     return isNumber;
   }
 
+  /** Whether all cells that are not missing have one value. */
+  boolean isConstant() {
+    return !isNumber && column().complete() && values().size() == 1;
+  }
+
   /** Whether it has only 0 and 1, or 1 and 2. As a category, it shows a site's other coding. */
   boolean isFlag() {
     return isNumber

@@ -38,7 +38,10 @@ public final class JobDraft {
   static final String WARNING = "# WARNING: ";
   static final String EACH_SITE = "# each site must set ";
 
-  /** A site refuses a plain job that lacks one of its classes, so a draft must list them all. */
+  /**
+   * Sites up to 0.3.0 refuse a plain job that lacks one of their classes, so a draft must list them
+   * all.
+   */
   static final String RARE_CLASSES =
       "the draft lists them as classes, which every site and every user of the model will see. Check for typing errors and totals (--footer-rows), merge them by data.labels, or take them out of a private job";
 

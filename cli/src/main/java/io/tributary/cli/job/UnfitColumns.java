@@ -55,13 +55,18 @@ final class UnfitColumns {
   private static final int FIRST_SERIAL_DAY = 36_526;
   private static final int LAST_SERIAL_DAY = 50_000;
 
+  static final String CONSTANT = "the same in every row";
+
   private UnfitColumns() {}
 
-  /** Why a column is no input; empty if it is one. */
+  /** Why a column is no input; empty if it is one. A constant is one, as it may vary elsewhere. */
   static Optional<String> reason(ColumnProfile column) {
     String name = words(column.name());
-    if (!column.isNumber() && column.column().complete() && column.values().size() < 2) {
-      return Optional.of(column.values().isEmpty() ? "it is empty" : "the same in every row");
+    if (!column.isNumber() && column.column().complete() && column.values().isEmpty()) {
+      return Optional.of("it is empty");
+    }
+    if (column.isConstant() && (ColumnRoles.SITE.suits(column) || !column.isCategory())) {
+      return Optional.of(CONSTANT);
     }
     if (column.mostly(DATE.asMatchPredicate())
         || (!column.isNumber() && !column.isCategory() && DATE_NAME.matcher(name).matches())
