@@ -29,6 +29,9 @@ final class AnalysisTableCheck {
   static void require(JobSpec job, Table table, int[] dealt, Consumer<String> warnings) {
     AnalysisRules rules = job.analysis();
     TableColumns columns = new TableColumns(table, dealt, rules);
+    if (columns.reading().lacksOnlyClasses()) {
+      return; // the plan may add them, and TableRows.checkAfterPlan then judges each site
+    }
     List<String> errors = new ArrayList<>();
     for (DataProblem problem : columns.problems()) {
       String text = OneLine.of(problem.toString(), Integer.MAX_VALUE);

@@ -14,12 +14,14 @@ import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.NetworkTrainer;
 import io.tributary.client.train.ProgramFile;
+import io.tributary.client.train.internal.data.CommonValues;
 import io.tributary.client.train.internal.data.Dataset;
 import io.tributary.client.train.internal.data.Datasets;
 import io.tributary.client.train.internal.data.LabelClass;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.AnalysisRules;
@@ -69,9 +71,62 @@ public record TableRows(Table table, String siteColumn, ProgramFile network, Net
   @Override
   public SortedMap<String, List<Integer>> naturalSites(JobSpec job) {
     if (job.analysis() == null) { // the table is checked whatever the partition is
-      var unused = classes(job, Datasets.of(job, all()), IntStream.empty());
+      checkBeforePlan(job);
     }
     return naturalSites(job.analysis() != null);
+  }
+
+  /**
+   * The plan may add classes and values, so those that the job lacks wait for {@link #warnings}.
+   */
+  void checkBeforePlan(JobSpec job) {
+    Optional<TableReading> whole = plainReading(job, all());
+    if (whole.isEmpty()) {
+      var unused = classes(job, Datasets.of(job, all()), IntStream.empty());
+    } else if (!whole.get().lacksOnlyClasses()) {
+      whole.get().understood();
+    }
+  }
+
+  /** A private job refuses no cell. */
+  private static Optional<TableReading> plainReading(JobSpec job, SiteData data) {
+    return job.protectsRecords() ? Optional.empty() : CommonValues.reading(job, data);
+  }
+
+  /**
+   * Returns the findings of the sites that decline the planned job, since their refusals name no
+   * cell.
+   *
+   * @param ofAll whether to return those of the other sites too
+   * @throws UserErrorException if the job lacks the classes of a site that is to take part
+   */
+  static List<DataProblem> checkAfterPlan(SimulationOptions options, boolean ofAll) {
+    JobSpec job = options.job();
+    List<DataProblem> problems = new ArrayList<>();
+    for (var site : options.data().deal(job, options.partition(), options.sites(), 1).entrySet()) {
+      String name = site.getKey().value();
+      if (!job.namedSites().isEmpty() && !job.namedSites().contains(name)) {
+        continue;
+      }
+      boolean declines = options.terms().declining().contains(name);
+      SiteData data = site.getValue().data().get();
+      plainReading(job, data)
+          .ifPresent(
+              own -> {
+                if (!declines && own.lacksOnlyClasses()) {
+                  own.understood();
+                }
+                (job.analysis() == null ? own.problems() : data.columns(job.analysis()).problems())
+                    .stream()
+                        .filter(each -> ofAll || (declines && !isWarning(each)))
+                        .forEach(problems::add);
+              });
+    }
+    return problems;
+  }
+
+  private static boolean isWarning(DataProblem problem) {
+    return problem.severity() == DataProblem.Severity.WARNING;
   }
 
   /** The same, perhaps without the rows that name no site, which an analysis leaves out. */
@@ -212,7 +267,7 @@ public record TableRows(Table table, String siteColumn, ProgramFile network, Net
     return new Site(rows.length, engine -> trainer, null);
   }
 
-  /** The whole table's warnings are told when it is dealt, and hold for any drawn share. */
+  /** The whole table's warnings are told once, and hold for any drawn share. */
   @Override
   public List<DataProblem> warnings(SimulationOptions options) {
     boolean dpSgd = options.job().protectsRecords();
@@ -223,7 +278,15 @@ public record TableRows(Table table, String siteColumn, ProgramFile network, Net
         problems.addAll(table.decisions().forPrivateJob(model.features(), model.label()));
       }
       TableReading whole = new TableReading(table, IntStream.range(0, table.rows()), model);
-      problems.addAll(DataWarnings.ofSites(options, whole.problems()));
+      List<DataProblem> told =
+          whole.problems().stream().filter(each -> dpSgd || isWarning(each)).toList();
+      told.forEach(each -> warnOnce(OneLine.of(each.toString(), Integer.MAX_VALUE)));
+      problems.addAll(checkAfterPlan(options, false));
+      problems.addAll(DataWarnings.ofSites(options, told));
+    } else if (options.job().analysis() != null) {
+      // A class may be rare at each site, though it is not in the whole table.
+      plainReading(options.job(), all())
+          .ifPresent(whole -> problems.addAll(checkAfterPlan(options, whole.lacksOnlyClasses())));
     }
     return problems;
   }

@@ -2,7 +2,6 @@ package io.tributary.simulation.virtual;
 
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.SiteData;
-import io.tributary.client.train.internal.data.Datasets;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
@@ -11,13 +10,13 @@ import io.tributary.common.tls.SiteName;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -43,7 +42,7 @@ public record TableSites(SortedMap<String, TableRows> parts) implements Simulate
       if (job.analysis() != null) {
         AnalysisTableCheck.require(job, part.table(), part.all().rows().toArray(), warnings);
       } else {
-        var unused = part.classes(job, Datasets.of(job, part.all()), IntStream.empty());
+        part.checkBeforePlan(job);
       }
     }
     return this;
@@ -65,7 +64,11 @@ public record TableSites(SortedMap<String, TableRows> parts) implements Simulate
 
   @Override
   public List<DataProblem> warnings(SimulationOptions options) {
-    return options.job().analysis() == null ? SimulatedRecords.super.warnings(options) : List.of();
+    List<DataProblem> problems = new ArrayList<>(TableRows.checkAfterPlan(options, false));
+    if (options.job().analysis() == null) {
+      problems.addAll(SimulatedRecords.super.warnings(options));
+    }
+    return problems;
   }
 
   @Override
