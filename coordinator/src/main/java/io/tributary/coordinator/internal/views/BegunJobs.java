@@ -15,10 +15,10 @@ import org.jspecify.annotations.NullMarked;
 public final class BegunJobs {
   private BegunJobs() {}
 
-  /** Returns the job of the same name with its stated keys. Only fine-tuning needs it. */
+  /** Returns the job of the same name with its stated keys. Only jobs with defaults need it. */
   public static Optional<Submission> like(StatedJob file, Supplier<JobReader> jobs) {
     try {
-      return file.pretrained() == null
+      return file.pretrained() == null && !file.states("data.features")
           ? Optional.empty()
           : Optional.of(named(file.keys().path("name").asText(), jobs.get()));
     } catch (UserErrorException e) {
