@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -17,6 +18,7 @@ class SimulatedPolicyTest {
   private static final String JOB =
       """
       name: job
+      privacy: {masked: false}
       model: {preset: logistic-regression}
       data:
         features:
@@ -61,8 +63,7 @@ class SimulatedPolicyTest {
     assertThat(files.run(0, RUN + " --out ~run"))
         .containsSubsequence(
             "(policy.least-cell): west.",
-            "rare values of ward are merged",
-            "at north, south.",
+            "changes most in ward, at north, south.",
             "The method is a linear model");
     assertThat(files.run(0, "model show --model ~run"))
         .contains("plan of job: The job goes on without");
@@ -109,6 +110,29 @@ class SimulatedPolicyTest {
         .doesNotContain("merged");
     assertThat(files.run(3, RUN + " --out ~old --policy default"))
         .contains("--policy is default but was absent");
+  }
+
+  @Test
+  void aSmallSiteTakesPartBySecureAggregationUnlessItsPolicyOrTheTotalsRuleThatOut()
+      throws IOException {
+    files.write("job.yaml", JOB.replace("privacy: {masked: false}", ""));
+    assertThat(contributors("")).isEqualTo(3);
+    files.write("own.yaml", "policy: {one-class: false}");
+    assertThat(contributors(" --policy ~own.yaml")).isEqualTo(2);
+    for (String site : List.of("north", "south", "west")) {
+      writeSite(site, 100, 40);
+    }
+    assertThat(files.run(0, RUN))
+        .contains("real sites would not run this job: even all sites together");
+  }
+
+  @Test
+  void aPrivateRunKeepsTheDefaultsThatItBeganWith() throws IOException {
+    String job = JOB.replace("masked: false", "protect: record, epsilon: 8, delta: 1.0e-5");
+    files.write("job.yaml", job + "defaults: 0.3.0");
+    JsonNode digest = files.json(RUN + " --out ~run").get("modelDigest");
+    files.write("job.yaml", job);
+    assertThat(files.json(RUN + " --out ~run").get("modelDigest")).isEqualTo(digest);
   }
 
   @Test

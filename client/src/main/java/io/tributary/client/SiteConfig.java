@@ -459,7 +459,9 @@ public record SiteConfig(
       throw new UserErrorException(
           UserErrorException.Kind.USAGE, file + ": data is missing: the site's file must state it");
     }
-    SiteConfig config = stated.resolvedAgainst(file.toAbsolutePath().normalize().getParent());
+    SiteConfig config =
+        StatedPolicies.of(stated, ConfigReader.readYamlKeys(file))
+            .resolvedAgainst(file.toAbsolutePath().normalize().getParent());
     config.checkDatasets(file);
     return config;
   }

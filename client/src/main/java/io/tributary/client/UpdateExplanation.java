@@ -276,7 +276,7 @@ public record UpdateExplanation(
 
   private static List<String> staysHome(JobSpec job) {
     return List.of(
-        "the rows of a table, and this site's own names of columns and values, but for the labels that its steward or its policy sends",
+        "the rows of a table, and this site's own names of columns and values, but for the labels and common values that its steward or its policy sends",
         "the texts, and any part, name or path of them",
         "images, the names of their files, and DICOM tags",
         Trait.ENCODES_RECORDS.holdsFor(job)

@@ -416,9 +416,15 @@ public final class AdminClient implements JobReader {
   /**
    * Returns {@code POST /v1/plan} for a body of {@link #submitBody}; empty from an older
    * coordinator.
+   *
+   * @param asksStewards whether stewards who have not decided get the planned job, as in a check
    */
-  public Map<String, Object> plan(byte[] body) {
-    return unlessOlder(() -> post(PLAN, body)).map(Json::fields).orElse(Map.of());
+  public Map<String, Object> plan(byte[] body, boolean asksStewards) {
+    Optional<JsonNode> plan = unlessOlder(() -> post(PLAN, body));
+    if (asksStewards && plan.filter(json -> json.path("awaitsSteward").asBoolean()).isPresent()) {
+      post(CHECK, body);
+    }
+    return plan.map(Json::fields).orElse(Map.of());
   }
 
   /** Holds a job back. */

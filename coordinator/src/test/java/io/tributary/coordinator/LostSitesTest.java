@@ -435,7 +435,7 @@ class LostSitesTest {
           .isEqualTo(site.equals("old") ? JobSpec.fromYaml(job.formatted(site, "", "")) : tuned);
     }
     assertThat(old.trainings()).isOne();
-    assertThat(new StoredFallbacks(home).note(ledger.jobNamed("old").orElseThrow()).orElseThrow())
+    assertThat(new StoredFallbacks(home).notes(ledger.jobNamed("old").orElseThrow()).get(0).text())
         .contains("analysis.trees.tune", "analysis.covariates", "older release at old");
   }
 

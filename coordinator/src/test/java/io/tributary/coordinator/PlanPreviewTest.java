@@ -124,9 +124,12 @@ class PlanPreviewTest {
         .singleElement()
         .asString()
         .contains("older release at b.", "epsilon is spent on a weaker method");
-    assertThat(plan.alternative().without()).containsExactly("b", "c");
+    assertThat(plan.alternatives())
+        .map(PlanView.Alternative::action)
+        .containsExactly("Go on without b, c");
     JobSpec other =
-        Submission.read(plan.alternative().body().getBytes(StandardCharsets.UTF_8), "it").job();
+        Submission.read(plan.alternatives().get(0).body().getBytes(StandardCharsets.UTF_8), "it")
+            .job();
     assertThat(other.sites()).containsExactly("a", "d");
     assertThat(other.local()).isEqualTo(sites.job.job().local());
   }
@@ -136,7 +139,7 @@ class PlanPreviewTest {
     PlanView plan =
         plan(ScriptedSites.TABLE + ", privacy: {masked: true}", WILLING, WILLING, LIMITED);
     assertThat(plan.costs()).singleElement().asString().contains("at c: over policy.max-bytes");
-    assertThat(plan.alternative()).isNull();
+    assertThat(plan.alternatives()).isEmpty();
   }
 
   @Test

@@ -27,8 +27,8 @@ final class AskedPlans {
   private AskedPlans() {}
 
   /** Empty if the coordinator is of a release up to 0.3.0. */
-  static Optional<PlanView> of(Submission job, AdminClient coordinator) {
-    return Optional.of(coordinator.plan(job.toJson()))
+  static Optional<PlanView> of(Submission job, AdminClient coordinator, boolean asksStewards) {
+    return Optional.of(coordinator.plan(job.toJson(), asksStewards))
         .filter(fields -> !fields.isEmpty())
         .map(
             fields ->

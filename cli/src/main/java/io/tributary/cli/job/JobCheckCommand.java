@@ -34,20 +34,18 @@ final class JobCheckCommand extends JobQuestion {
     Submission submission = StatedJobs.withMergedFallbacks(resolve(StatedJobs.read(job)));
     JobSpec spec = submission.job();
     PlanView plan =
-        AskedPlans.of(submission, coordinator())
+        AskedPlans.of(submission, coordinator(), /* asksStewards= */ true)
             .orElseGet(() -> AskedPlans.ofOlder(submission, coordinator()));
-    if (plan.awaitsSteward()) {
-      var unused = coordinator().check(spec, submission.fallbacks(), submission.openKeys());
-    }
+
     // The keys of the JSON are the sites, so these lines stand beside it.
     PrintWriter notes = output.json() ? err() : out();
     PlanTexts.method(plan).forEach(notes::println);
     PlanTexts.notes(plan).forEach(notes::println);
-    PlanTexts.advice(plan).ifPresent(notes::println);
+    PlanTexts.advice(plan).forEach(notes::println);
     output.print(
         plan.checks(),
         out -> {
-          JobTexts.checks(out, plan.checks(), spec.protectsRecords());
+          JobTexts.checks(out, plan.checks(), plan.undecided(), spec.protectsRecords());
           plan.away()
               .forEach(
                   (site, why) -> {

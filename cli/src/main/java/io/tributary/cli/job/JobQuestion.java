@@ -219,7 +219,7 @@ abstract class JobQuestion extends CoordinatorQuestion {
     Optional<PlanView> asked = Optional.empty();
     try {
       asked =
-          AskedPlans.of(job, coordinator())
+          AskedPlans.of(job, coordinator(), /* asksStewards= */ false)
               .or(
                   () ->
                       Optional.of(job)
@@ -243,15 +243,17 @@ abstract class JobQuestion extends CoordinatorQuestion {
         .filter(told::add)
         .forEach(err()::println);
     if (plan.costs().isEmpty() || output.json() || !StandardStreams.isOnTerminal()) {
-      PlanTexts.advice(plan).ifPresent(err()::println);
+      PlanTexts.advice(plan).forEach(err()::println);
       return job;
     }
-    return PlanTexts.choose(
-        plan,
-        job,
-        new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)),
-        err(),
-        Duration.ofMinutes(2));
+    Submission chosen =
+        PlanTexts.choose(
+            plan,
+            job,
+            new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)),
+            err(),
+            Duration.ofMinutes(2));
+    return chosen.equals(job) ? job : agreed(chosen);
   }
 
   final JobView submit(Submission written) {

@@ -363,7 +363,8 @@ final class JobTexts {
   }
 
   /** What each site has answered to a check. */
-  static void checks(PrintWriter out, Map<String, SiteCheck> checks, boolean records) {
+  static void checks(
+      PrintWriter out, Map<String, SiteCheck> checks, List<String> undecided, boolean records) {
     String row = "%-20s %-11s %11s  %-24s %s%n";
     out.printf(
         row,
@@ -377,7 +378,7 @@ final class JobTexts {
           out.printf(
               row,
               site,
-              check.refusal() == null ? "yes" : "no",
+              check.refusal() == null ? "yes" : undecided.contains(site) ? "not yet" : "no",
               check.usableRows() == null ? "-" : SiteCheck.shown(check.usableRows()),
               listed(check.missingColumns()),
               counted(check.unknownValues()));

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -51,17 +52,11 @@ final class PlanTexts {
             .map(text -> BestRound.WARNING + text));
   }
 
-  static Optional<String> advice(PlanView plan) {
-    return Optional.ofNullable(plan.alternative())
+  static Stream<String> advice(PlanView plan) {
+    return plan.alternatives().stream()
         .map(
             other ->
-                "The job keeps its method if it states `sites: [%s]`."
-                    .formatted(
-                        String.join(
-                            ", ",
-                            plan.checks().keySet().stream()
-                                .filter(site -> !other.without().contains(site))
-                                .toList())));
+                "alternative: %s. For that, state `%s`.".formatted(other.action(), other.keys()));
   }
 
   static Optional<String> outcome(PlanView plan) {
@@ -79,25 +74,23 @@ final class PlanTexts {
    */
   static Submission choose(
       PlanView plan, Submission job, BufferedReader in, PrintWriter out, Duration patience) {
-    PlanView.Alternative other = plan.alternative();
-    if (other != null) {
-      out.println(
-          "  w  go on without " + Attendance.names(other.without()) + ", and keep the method");
-    }
-    out.println(
-        "  f  take the weaker method (the default after " + patience.toSeconds() + " seconds)");
-    out.println("  q  submit nothing");
+    Map<String, PlanView.Alternative> others = new LinkedHashMap<>();
+    plan.alternatives().forEach(other -> others.put(Integer.toString(others.size() + 1), other));
+    others.forEach((key, other) -> out.println("  " + key + "  " + other.action()));
+    out.println("  y  Start as planned (the default after " + patience.toSeconds() + " seconds)");
+    out.println("  q  Submit nothing");
     while (true) {
-      out.print("Your choice: ");
+      out.print("Type one of these, and Enter: ");
       out.flush();
-      String answer = lineWithin(patience, in).orElse("f").strip();
+      String answer = lineWithin(patience, in).orElse("y").strip();
       out.println();
       if (answer.equalsIgnoreCase("q")) {
         throw UserErrorException.refused("nothing was submitted");
-      } else if (answer.equalsIgnoreCase("f")) {
+      } else if (answer.equalsIgnoreCase("y")) {
         return job;
-      } else if (answer.equalsIgnoreCase("w") && other != null) {
-        return Submission.read(other.body().getBytes(StandardCharsets.UTF_8), "the job");
+      } else if (others.containsKey(answer)) {
+        return Submission.read(
+            others.get(answer).body().getBytes(StandardCharsets.UTF_8), "the job");
       }
     }
   }

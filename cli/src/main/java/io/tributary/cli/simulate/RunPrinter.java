@@ -169,6 +169,9 @@ final class RunPrinter implements RunListener {
   }
 
   private static int trainingSites(SimulationOptions options) {
+    if (options.job().sites() != null) {
+      return options.job().sites().size();
+    }
     return options.sites() - ValidationJob.sites(options.job()).size();
   }
 }

@@ -40,8 +40,11 @@ class PlanTextsTest {
             List.of(),
             List.of(),
             List.of("weaker"),
-            new PlanView.Alternative(
-                List.of("b"), new String(job("a").toJson(), StandardCharsets.UTF_8)));
+            List.of(
+                new PlanView.Alternative(
+                    "Go on without b",
+                    "sites: [a]",
+                    new String(job("a").toJson(), StandardCharsets.UTF_8))));
     return PlanTexts.choose(
             plan,
             job("a, b"),
@@ -54,8 +57,8 @@ class PlanTextsTest {
 
   @Test
   void theLeadChoosesAndIsAskedAgainAfterATypo() {
-    assertThat(sitesAfter("x\n\nW\n")).containsExactly("a");
-    assertThat(sitesAfter("f\n")).containsExactly("a", "b");
+    assertThat(sitesAfter("x\n\n1\n")).containsExactly("a");
+    assertThat(sitesAfter("Y\n")).containsExactly("a", "b");
     assertThatThrownBy(() -> sitesAfter("q\n")).hasMessage("nothing was submitted");
   }
 

@@ -10,6 +10,7 @@ import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.program.Trait;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.common.runtime.Derived;
 import io.tributary.common.usage.Require;
@@ -176,8 +177,9 @@ public final class SiteData {
    */
   public synchronized TableExamples examples(
       JobSpec job, boolean oneClass, Consumer<DataProblem> findings) {
+    boolean takesOneClass = oneClass || Trait.POOLED_CELLS.holdsFor(job); // masks hide the class
     List<Object> key =
-        List.of(job.name(), job.data(), job.model(), job.seed(), job.rounds(), oneClass);
+        List.of(job.name(), job.data(), job.model(), job.seed(), job.rounds(), takesOneClass);
     TableExamples known = examples.get(key);
     if (known == null) {
       if (examples.size() == MAX_KEPT_JOBS) {
@@ -185,7 +187,7 @@ public final class SiteData {
       }
       known =
           new TableExamples(
-              table, rows(), job, oneClass, heldOut == null ? heldOutPatients(job) : heldOut);
+              table, rows(), job, takesOneClass, heldOut == null ? heldOutPatients(job) : heldOut);
       examples.put(key, known);
       known.reading().problems().forEach(findings);
     }

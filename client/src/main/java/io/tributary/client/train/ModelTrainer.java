@@ -237,7 +237,7 @@ public final class ModelTrainer implements LocalTrainer {
     if (table != null
         && Trait.ENCODES_RECORDS.holdsFor(job)
         && split(job, newest) instanceof Split.OfRows rows) {
-      rows.coarse(leastCell)
+      rows.coarse(job, leastCell)
           .summary()
           .ifPresent(
               summary -> LOG.info("job={} {}", job.name(), OneLine.of(summary, Integer.MAX_VALUE)));

@@ -71,7 +71,10 @@ public final class FineTuningDefaults {
     SOLVED_TABLE(Release.F0BE87FC, Sites.NEWER),
     BALANCED_ROUNDS(Release.E80562DA, Sites.ALL),
     PRIVATE_ANSWERS(Release.E80562DA, Sites.ALL),
-    NOISY_HEAD_2(Release.E80562DA, Sites.NEWER);
+    NOISY_HEAD_2(Release.E80562DA, Sites.NEWER),
+    /** The planner applies this and the next one, if no site is lost by them. */
+    SITE_VALUES(Release.E80562DA, Sites.ALL),
+    POOLED_CELLS(Release.E80562DA, Sites.ALL);
 
     /** The releases that read {@code model.from}, newest first. */
     public enum Release {

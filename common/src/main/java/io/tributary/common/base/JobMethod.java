@@ -114,6 +114,11 @@ public final class JobMethod {
 
   /** Returns a line for a weaker method, and one for each reason why stated keys have no effect. */
   public static List<String> warnings(StatedJob stated, JobSpec job) {
+    return warnings(stated, job, List.of());
+  }
+
+  /** The same without what the notes of the job's plan say more exactly. */
+  public static List<String> warnings(StatedJob stated, JobSpec job, List<PlanNote> plan) {
     List<String> lines = new ArrayList<>();
     if (stated.asksForSolvedHead() && !Exchanges.areIn(job)) {
       lines.add("local.head: solved has no effect, because " + whyTrained(stated, job) + ".");
@@ -131,6 +136,9 @@ public final class JobMethod {
               + whyTrained(stated, job)
               + ".");
     }
+    if (plan.stream().anyMatch(PlanNote::weakensMethod)) {
+      lines.clear();
+    }
     if (stated.keys().at("/privacy/shared-noise").asBoolean() && !Exchanges.shareNoise(job)) {
       lines.add(
           "privacy.shared-noise has no effect, because of an older release or a site's policy. Each site adds its whole noise, which costs accuracy.");
@@ -142,6 +150,7 @@ public final class JobMethod {
         && !start.head().languageModel()
         && job.data().classes() != null
         && job.rounds() > 0
+        && plan.stream().noneMatch(note -> note.cost() == PlanNote.Cost.CLASSES)
         && !Exchanges.continueHead(job)) {
       lines.add(
           "The model may forget the classes that have no records in this job, because its head is not solved close to the earlier one.");

@@ -11,6 +11,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.job.internal.keys.JobKeys;
+import io.tributary.common.job.internal.keys.SiteValues;
 import io.tributary.common.model.BaseModel;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
@@ -119,6 +120,12 @@ public record Submission(
   public Submission mapped(UnaryOperator<JobSpec> change) {
     return new Submission(
         change.apply(job), fallbacks.stream().map(change).toList(), openKeys, stated);
+  }
+
+  /** Whether its sites may add their common values to it. */
+  public boolean takesValues() {
+    return SiteValues.mayEnter(job)
+        && stated.filter(keys -> keys.takes(FineTuningDefaults.NewDefault.SITE_VALUES)).isPresent();
   }
 
   /** Whether the sites' sizes may change its rounds. */

@@ -19,7 +19,28 @@ import java.util.Optional;
  * @param offsets of the logits, under a continued head; else empty
  */
 public record Stage(
-    Kind kind, int round, int exchange, List<Float> standardization, List<Float> offsets) {
+    Kind kind,
+    int round,
+    int exchange,
+    List<Float> standardization,
+    List<Float> offsets,
+    Pool pool) {
+
+  /**
+   * What sites are told if the least cell applies to their totals.
+   *
+   * @param seed of the rows that are left out
+   * @param enough for each cell that has been counted, whether it has enough persons
+   */
+  public record Pool(long seed, List<Boolean> enough) {
+    static final Pool NONE = new Pool(0, List.of());
+  }
+
+  public Stage(
+      Kind kind, int round, int exchange, List<Float> standardization, List<Float> offsets) {
+    this(kind, round, exchange, standardization, offsets, Pool.NONE);
+  }
+
   public Stage(Kind kind, int round, int exchange) {
     this(kind, round, exchange, List.of(), List.of());
   }
@@ -36,7 +57,12 @@ public record Stage(
     SCALE,
     BIAS,
     UNBIASED_GRADIENT,
-    SPREAD
+    SPREAD,
+    /** This and the following are only for a least cell that applies to the totals. */
+    ROLL_CALL,
+    CLASSES,
+    CELLS,
+    SCORES
   }
 
   public static Stage training(int round) {
@@ -57,7 +83,7 @@ public record Stage(
   }
 
   public Stage withOffsets(List<Float> others, Standardization along) {
-    return others.isEmpty() ? this : new Stage(kind, round, exchange, along.values(), others);
+    return others.isEmpty() ? this : new Stage(kind, round, exchange, along.values(), others, pool);
   }
 
   /** Returns the parameters with which a site computes its sums, or trains its adapters. */
@@ -107,6 +133,10 @@ public record Stage(
           case KIND_BIAS -> Kind.BIAS;
           case KIND_UNBIASED_GRADIENT -> Kind.UNBIASED_GRADIENT;
           case KIND_SPREAD -> Kind.SPREAD;
+          case KIND_ROLL_CALL -> Kind.ROLL_CALL;
+          case KIND_CLASSES -> Kind.CLASSES;
+          case KIND_CELLS -> Kind.CELLS;
+          case KIND_SCORES -> Kind.SCORES;
           case KIND_UNSPECIFIED, UNRECOGNIZED ->
               throw new ProtocolException("the stage of a task is unknown");
         };
@@ -115,7 +145,8 @@ public record Stage(
         stage.getRound(),
         stage.getExchange(),
         stage.getStandardizationList(),
-        stage.getLogitOffsetsList());
+        stage.getLogitOffsetsList(),
+        new Pool(stage.getSampleSeed(), stage.getEnoughList()));
   }
 
   public JobStage toProto() {
@@ -125,6 +156,15 @@ public record Stage(
         .setExchange(exchange)
         .addAllStandardization(standardization)
         .addAllLogitOffsets(offsets)
+        .setSampleSeed(pool.seed())
+        .addAllEnough(pool.enough())
         .build();
+  }
+
+  /** Sites find their stored answers by this text, so it must not change. */
+  @Override
+  public String toString() {
+    return "Stage[kind=%s, round=%s, exchange=%s, standardization=%s, offsets=%s]"
+        .formatted(kind, round, exchange, standardization, offsets);
   }
 }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param count of the sites that it is about
  * @param sites their names; empty where those are withheld
  * @param keys of the job that have changed, or the columns that are merged
- * @param reason in a site's own words
+ * @param reason for people, often in a site's own words
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record PlanNote(
@@ -37,6 +37,12 @@ public record PlanNote(
     SMALL_SITES_LEFT_OUT,
     @JsonProperty("merged")
     MERGED,
+    @JsonProperty("pooled-cells")
+    POOLED_CELLS,
+    @JsonProperty("values-added")
+    VALUES_ADDED,
+    @JsonProperty("values-lacking")
+    VALUES_LACKING,
     @JsonProperty("prose")
     PROSE,
     @JsonProperty("fallback-for-release")
@@ -85,9 +91,13 @@ public record PlanNote(
     return new PlanNote(kind, sites.size(), sites, keys, reason, cost);
   }
 
+  public boolean weakensMethod() {
+    return cost != null && kind != Kind.SMALL_SITES_LEFT_OUT;
+  }
+
   /** Whether it is a warning, and does not only inform. */
   public boolean warns() {
-    return kind != Kind.PROSE && kind != Kind.MERGED;
+    return !Set.of(Kind.PROSE, Kind.MERGED, Kind.POOLED_CELLS, Kind.VALUES_ADDED).contains(kind);
   }
 
   /**
@@ -110,16 +120,25 @@ public record PlanNote(
   public String text() {
     String who = sites.isEmpty() ? counted() : listed(sites);
     String why = reason == null ? "" : ": " + reason.replaceFirst("\\.$", "");
+    String remark = reason == null ? "" : " " + reason;
     String earlier = "The job takes earlier defaults for " + listed(keys) + ", because ";
     String text =
         switch (kind) {
           case LEFT_OUT -> "The job goes on without " + who + why + ".";
           case SMALL_SITES_LEFT_OUT ->
-              "The job goes on without sites that have too few rows of a class for exact sums (policy.least-cell): %s. Leaving sites out by their outcomes can bias the predictions."
-                  .formatted(who);
+              "The job goes on without sites that have too few rows of a class for exact sums (policy.least-cell): %s. Leaving sites out by their outcomes can bias the predictions.%s"
+                  .formatted(who, remark);
           case MERGED ->
-              "To hide small groups (policy.least-cell), rare values of %s are merged with commoner ones or left out at %s. So the model differs from that of the pooled rows."
+              "To hide small groups (policy.least-cell), sites merge rare values with commoner ones, and leave small classes out. That changes most in %s, at %s."
                   .formatted(listed(keys), who);
+          case POOLED_CELLS ->
+              "The job uses secure aggregation and applies the least cell to the totals, because there are few rows of a class at %s. So it has no scores by site."
+                  .formatted(who);
+          case VALUES_ADDED ->
+              "The job takes further common values of %s from %s.".formatted(listed(keys), who);
+          case VALUES_LACKING ->
+              "The job lacks common values of %s at %s, because they do not fit into it, or a site accepts only the job as it is. You can try adding them to its file%s."
+                  .formatted(listed(keys), who, why);
           case PROSE ->
               "The job makes a few long rounds in place of balanced ones, because the texts are prose at every site that tells. If answers must be exact, state rounds: 20.";
           case FALLBACK_FOR_RELEASE ->
@@ -131,8 +150,8 @@ public record PlanNote(
           case FALLBACK_FOR_APPROVAL ->
               earlier + "a steward has approved only those, at " + who + ".";
           case FALLBACK_FOR_SMALL_SITES ->
-              "The job trains its model in place of solving it, because it needs sites with too few rows of a class for exact sums: %s. To solve it without them, name only the others under `sites`."
-                  .formatted(who);
+              "The job trains its model in place of solving it, because it needs sites with too few rows of a class for exact sums: %s. To solve it without them, name only the others under `sites`.%s"
+                  .formatted(who, remark);
           case OTHER ->
               Objects.requireNonNullElse(reason, "The job's plan has a note of another release.");
         };
@@ -154,7 +173,8 @@ public record PlanNote(
           Optional.ofNullable(cost)
               .map(
                   lost ->
-                      "fell back to an earlier method for %s. %s".formatted(counted(), lost.text));
+                      "fell back to an earlier method because of %s. %s"
+                          .formatted(counted(), lost.text));
     };
   }
 

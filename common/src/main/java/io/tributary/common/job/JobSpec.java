@@ -481,6 +481,9 @@ public record JobSpec(
       // So a copy of a job that gets noise or bounds can never send exact sums.
       local = Kinds.with(local, "head", null);
     }
+    if (privacy != null) {
+      privacy.requireSolvedTable(config, local, rounds);
+    }
     if (noisy && privacy.sharedNoise() != null && local.head() == null) {
       throw new IllegalArgumentException(
           "privacy.shared-noise needs a new head on a pretrained model with local.head: noisy, since local steps cannot share their noise: leave it out");

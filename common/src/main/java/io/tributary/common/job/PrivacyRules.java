@@ -27,6 +27,8 @@ import java.util.Objects;
  * @param members the sites that open masked sums; default: all
  * @param sharedNoise whether each site adds only a part of the noise of a head's masked sums;
  *     absent if not
+ * @param leastCell the fewest persons in a cell of a solved table, counted over all sites; absent
+ *     if each site counts its own
  */
 public record PrivacyRules(
     Protect protect,
@@ -34,7 +36,8 @@ public record PrivacyRules(
     Double delta,
     Boolean masked,
     List<String> members,
-    Boolean sharedNoise) {
+    Boolean sharedNoise,
+    Integer leastCell) {
   /** Of a committee, and of a masked sum. */
   public static final int FEWEST_MEMBERS = 3;
 
@@ -42,6 +45,17 @@ public record PrivacyRules(
   public static final int MOST_MEMBERS = 10;
 
   private static final long MASKED_MAX_WEIGHT = 65_536;
+
+  /** Without a least cell for the totals. */
+  public PrivacyRules(
+      Protect protect,
+      Double epsilon,
+      Double delta,
+      Boolean masked,
+      List<String> members,
+      Boolean sharedNoise) {
+    this(protect, epsilon, delta, masked, members, sharedNoise, null);
+  }
 
   /** Without shared noise. */
   public PrivacyRules(
@@ -73,6 +87,13 @@ public record PrivacyRules(
     if (sharedNoise != null && (masked == null || protect != Protect.RECORD)) {
       throw new IllegalArgumentException(
           "privacy.shared-noise needs privacy.protect: record and privacy.masked: true: add them, or leave it out");
+    }
+    if (leastCell != null) {
+      Checks.range("privacy.least-cell", leastCell, 2, 1_000_000);
+      if (masked == null || protect == Protect.RECORD) {
+        throw new IllegalArgumentException(
+            "privacy.least-cell needs privacy.masked: true, and no privacy.protect: change those, or leave it out");
+      }
     }
     if (masked == null) {
       Checks.absent("privacy.members", members, "privacy.masked true");
@@ -127,6 +148,15 @@ public record PrivacyRules(
             && Objects.requireNonNullElse(transformer.feedForward().balanceWeight(), 0.0) > 0,
         "the balance term of experts",
         "it mixes the records of a batch; state model.feed-forward.balance-weight: 0");
+  }
+
+  /** Refuses a least cell for the totals of any job but one solve of a table's model. */
+  void requireSolvedTable(ModelConfig model, LocalTraining local, int rounds) {
+    if (leastCell != null
+        && (!(model instanceof TableConfig) || local.head() == null || rounds != 1)) {
+      throw new IllegalArgumentException(
+          "privacy.least-cell is for a table's linear model that is solved in one round: leave it out, or leave out the keys that say how to train");
+    }
   }
 
   private void forbid(boolean stated, String what, String why) {

@@ -12,7 +12,6 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.PrivateScore;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.model.BaseModel;
-import io.tributary.common.store.Json;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -47,18 +46,17 @@ public final class EarlierDefaults {
         Optional.of(stated));
   }
 
-  /** Returns what a job's file gives if it names these sites; empty if it cannot. */
-  public static Optional<Submission> forSites(Submission job, List<String> sites) {
+  /** Returns what a job's file gives with these keys; empty if it cannot. */
+  public static Optional<Submission> edited(Submission job, Map<String, String> set) {
     try {
       return job.stated()
           .map(
               keys -> {
-                StatedJob named =
-                    keys.edited(List.of(), Map.of("sites", Json.of(sites)), "sites", keys.source());
-                OlderClones.followSites(job.job(), named.keys(), Set.of("sites"));
-                return withFallbacks(named, named.resolve(sites::size).job());
+                StatedJob named = keys.edited(List.of(), set, "the plan", keys.source());
+                OlderClones.followSites(job.job(), named.keys(), set.keySet());
+                return withFallbacks(named, named.resolve(job.job().round()::cohort).job());
               });
-    } catch (UserErrorException tooFewForItsOtherKeys) {
+    } catch (UserErrorException ruledOutByOtherKeys) {
       return Optional.empty();
     }
   }

@@ -1,6 +1,7 @@
 package io.tributary.common.program;
 
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.keys.SiteValues;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -19,6 +20,8 @@ public enum Disclosure {
       "Solving a model's last layer sends exact sums: the number of records of each class, sums of the records' vectors (their mean, spread, gradient and curvature), and losses."),
   NOISY_HEAD_SUMS(
       "Solving a last layer under differential privacy sends sums with noise: the counts of the classes, the mean and spread of the records' vectors, gradients and errors."),
+  POOLED_COUNTS(
+      "With privacy.least-cell, the persons of each class and value, and the validation scores, leave only in masked sums. A site tells the size of its validation set, and for a numeric label its first loss."),
   ANALYSIS_SUMS("An analysis sends exact counts and sums, and boosted trees send histograms."),
   STATISTICS(
       "A statistics job sends each column's exact counts, histogram and sums, without noise or secure aggregation."),
@@ -31,7 +34,9 @@ public enum Disclosure {
   CHECK(
       "Asked about a job, a site says whether it would take part, why not, and which of the job's columns it lacks."),
   CHECK_COUNTS(
-      "For a job without differential privacy, it also names the columns that seem to have another unit. If it gives statistics, it adds its counts of usable records, and of unknown and filled cells. Without secure aggregation, it then also names the columns in which it merges the rare values of at least 10 persons."),
+      "For a job without differential privacy, it also names the columns that seem to have another unit. If it gives statistics, it adds its counts of usable records, and of unknown and filled cells. Without secure aggregation, it then also names the columns in which it merges the rare values of at least 10 persons, and tells whether it leaves out a small class."),
+  COMMON_VALUES(
+      "Before a new model of a table without differential privacy, a site that gives statistics names the categories and classes that the job lacks, if at least 10 and policy.least-cell of its persons have them. They go into the job and its model."),
   ROUGH_SIZE(
       "Before fine-tuning, a site that gives statistics and has over 8,192 examples tells their number, rounded up to a power of two."),
   PROSE(
@@ -75,7 +80,17 @@ public enum Disclosure {
   public static List<Disclosure> outsideRounds(boolean noisy) {
     return noisy
         ? List.of(CHECK, RECORD_COUNT, LABELS, NAMES, PROGRESS, REMARKS, SEED)
-        : List.of(CHECK, CHECK_COUNTS, ROUGH_SIZE, PROSE, LABELS, NAMES, PROGRESS, REMARKS, SEED);
+        : List.of(
+            CHECK,
+            CHECK_COUNTS,
+            COMMON_VALUES,
+            ROUGH_SIZE,
+            PROSE,
+            LABELS,
+            NAMES,
+            PROGRESS,
+            REMARKS,
+            SEED);
   }
 
   /** Returns all that a job which trains a model may send, whatever the sites' policies. */
@@ -85,9 +100,12 @@ public enum Disclosure {
         RoundProgram.of(job).releases().stream().map(release -> of(release.payload())).toList();
     return Stream.of(
             uploads,
-            job.analysis() == null ? ofValidation(noisy, true) : List.<Disclosure>of(),
+            Trait.POOLED_CELLS.holdsFor(job)
+                ? List.of(POOLED_COUNTS)
+                : job.analysis() == null ? ofValidation(noisy, true) : List.<Disclosure>of(),
             outsideRounds(noisy))
         .flatMap(List::stream)
+        .filter(each -> each != COMMON_VALUES || SiteValues.mayEnter(job))
         .toList();
   }
 }

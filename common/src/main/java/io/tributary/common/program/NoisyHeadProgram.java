@@ -9,6 +9,7 @@ import io.tributary.common.head.Coefficients;
 import io.tributary.common.head.HeadShape;
 import io.tributary.common.head.HeadSolver;
 import io.tributary.common.head.NoisyHeadSolver;
+import io.tributary.common.head.NoisyQuery;
 import io.tributary.common.head.NoisyUpload;
 import io.tributary.common.head.NoisyVersion;
 import io.tributary.common.job.JobSpec;
@@ -20,6 +21,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Solves a head from the sites' noisy sums, trains any adapters by DP-SGD, and calibrates the head.
@@ -34,7 +36,7 @@ public record NoisyHeadProgram(JobSpec job) implements RoundProgram {
       case SINGLE_PASS -> Exchanges.areAllOf(job);
       case KEEPS_CLASSES -> Exchanges.continueHead(job);
       case SHARED_NOISE -> Exchanges.shareNoise(job);
-      case DISCARDS_STEPS, POOLED_HEAD, EXACT_TABLE_MODEL -> false;
+      case DISCARDS_STEPS, POOLED_HEAD, EXACT_TABLE_MODEL, POOLED_CELLS -> false;
     };
   }
 
@@ -114,7 +116,8 @@ public record NoisyHeadProgram(JobSpec job) implements RoundProgram {
     Stage planned = NoisySchedule.of(job).stage(sequence, job.rounds());
     boolean fits =
         planned.isExchange()
-            ? offered.isExchange()
+            ? Stream.of(NoisyQuery.values())
+                    .anyMatch(query -> query.name().equals(offered.kind().name()))
                 && offered.isCensus() == planned.isCensus()
                 && offered.hasStandardization(job)
             : new Stage(offered.kind(), offered.round(), offered.exchange()).equals(planned);

@@ -4,6 +4,7 @@ import io.tributary.common.algorithm.ServerStep;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.HeadState;
 import io.tributary.common.exchange.Stage;
+import io.tributary.common.exchange.SummedScores;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.MaskedSum;
 import io.tributary.common.masks.Members;
@@ -20,12 +21,14 @@ import org.jspecify.annotations.Nullable;
  * checkpoint, so a restart and a replay come to the same.
  */
 public sealed interface RoundProgram
-    permits TrainingProgram, SolvingProgram, NoisyHeadProgram, AnalysisProgram {
+    permits TrainingProgram, SolvingProgram, NoisyHeadProgram, PooledTableProgram, AnalysisProgram {
   static RoundProgram of(JobSpec job) {
     if (job.analysis() != null) {
       return new AnalysisProgram(job);
     } else if (Exchanges.areNoisy(job)) {
       return new NoisyHeadProgram(job);
+    } else if (job.privacy() != null && job.privacy().leastCell() != null) {
+      return new PooledTableProgram(job);
     }
     return Exchanges.areIn(job) ? new SolvingProgram(job) : new TrainingProgram(job);
   }
@@ -52,12 +55,22 @@ public sealed interface RoundProgram
    * What follows a checkpoint, and what has ended with it.
    *
    * @param untrained the head's outputs of which the sums show no record; empty if they do not tell
+   * @param scores of the model, if the sums hold its validation
    */
   record Position(
       RoundStep next,
       Optional<HeadState.Solve> solve,
       Optional<Ending> ending,
-      Optional<BitSet> untrained) {
+      Optional<BitSet> untrained,
+      Optional<SummedScores> scores) {
+    Position(
+        RoundStep next,
+        Optional<HeadState.Solve> solve,
+        Optional<Ending> ending,
+        Optional<BitSet> untrained) {
+      this(next, solve, ending, untrained, Optional.empty());
+    }
+
     Position(RoundStep next, Optional<HeadState.Solve> solve, Optional<Ending> ending) {
       this(next, solve, ending, Optional.empty());
     }
@@ -98,6 +111,11 @@ public sealed interface RoundProgram
   /** Writes the model and the state that follow a step. */
   Written advance(RoundStep step, Checkpoint from, Uploads uploads, Path model, Path state)
       throws IOException;
+
+  /** Whether sites tell their loss under the first model. */
+  default boolean hasFirstLoss() {
+    return true;
+  }
 
   default Evaluation evaluation() {
     return Evaluation.VALIDATION;

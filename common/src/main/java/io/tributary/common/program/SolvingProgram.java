@@ -32,7 +32,7 @@ public record SolvingProgram(JobSpec job) implements RoundProgram {
       case SINGLE_PASS -> Exchanges.areAllOf(job);
       case KEEPS_CLASSES -> Exchanges.continueHead(job);
       case EXACT_TABLE_MODEL -> Exchanges.sumTableExactly(job);
-      case SHARED_NOISE -> false;
+      case SHARED_NOISE, POOLED_CELLS -> false;
     };
   }
 
@@ -126,6 +126,8 @@ public record SolvingProgram(JobSpec job) implements RoundProgram {
                   : Optional.of("the job trains in no round " + offered.round());
           case CENTRE, SCALE, BIAS, UNBIASED_GRADIENT, SPREAD ->
               Optional.of("only a noisy head has such an exchange");
+          case ROLL_CALL, CLASSES, CELLS, SCORES ->
+              Optional.of("only a job with privacy.least-cell has such an exchange");
         };
     return offered.objectionToOffsets(job).or(() -> ofKind);
   }

@@ -29,6 +29,8 @@ public enum Trait {
   CONVERGES,
   /** A model is fitted to exact sums of a table's rows, which a site guards as an analysis. */
   EXACT_TABLE_MODEL,
+  /** Counts and scores leave only in masked sums, and the least cell applies to their totals. */
+  POOLED_CELLS,
   /** The job asks each site to add only a part of the noise. */
   SHARED_NOISE;
 

@@ -26,7 +26,7 @@ public record RankHistogram(List<Long> counts) {
   private static final double MOST_DOUBT = 0.05;
 
   /** Fewer for more classes, so that a report always fits one frame. */
-  static int bins(int classes) {
+  public static int bins(int classes) {
     return 2 * MOST_LOG_ODDS * (classes <= 2 ? 64 : classes <= 10 ? 32 : 8);
   }
 

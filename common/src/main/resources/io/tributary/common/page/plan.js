@@ -5,14 +5,14 @@ import {el, marked, table} from './dom.js';
 /** @typedef {{usableRows?: number, missingColumns: string[], unknownValues: object, unseenValues?: object, filledValues?: object, otherUnits: string[], refusal?: string}} SiteCheck */
 /**
  * As in PlanView.java.
- * @typedef {{outcome: string, methodName?: string, quorum: number, checks: Record<string, SiteCheck>, undecided: string[], away: Record<string, string>, awaitsSteward: boolean, notes: string[], warnings: string[], costs: string[], alternative?: {without: string[], body: string}}} Plan
+ * @typedef {{outcome: string, methodName?: string, quorum: number, checks: Record<string, SiteCheck>, undecided: string[], away: Record<string, string>, awaitsSteward: boolean, notes: string[], warnings: string[], costs: string[], alternatives: {action: string, body: string}[]}} Plan
  */
 
 /** Empty if the job runs as it was written. @param {Plan} plan */
 export function verdict({outcome, quorum, checks, undecided, costs}) {
   if (outcome === 'refuse') return `With these sites, the job cannot reach its quorum of ${quorum}.`;
   if (outcome === 'wait') return 'The job has to wait for sites that are away or have not decided.';
-  if (costs.length > 0) return 'With these sites, the job takes a weaker method.';
+  if (costs.length > 0) return 'With these sites, the job gives a weaker model.';
   const all = Object.values(checks);
   const unable = all.filter(check => check.refusal).length - undecided.length;
   return unable > 0 ? `${unable} of ${all.length} sites cannot take part. The job goes on without them.` : '';
@@ -37,11 +37,11 @@ export function shown({methodName, checks, undecided, away, notes, warnings, cos
  * @param {Plan} plan
  * @param {string} job
  */
-export async function agreed({costs, alternative}, job) {
+export async function agreed({costs, alternatives}, job) {
   if (costs.length === 0) return job;
-  const jobs = new Map(alternative ? [[`Go on without ${alternative.without.join(', ')}`, alternative.body]] : []);
-  jobs.set('Take the weaker method', job);
-  return jobs.get(await chosen('Start with a weaker method?', costs.join(' '), [...jobs.keys()]));
+  const jobs = new Map(alternatives.map(({action, body}) => [action, body]));
+  jobs.set('Start as planned', job);
+  return jobs.get(await chosen('Start, although the model will be weaker?', costs.join(' '), [...jobs.keys()]));
 }
 
 /**

@@ -644,6 +644,8 @@ public final class JobRunner {
       evaluated(result, null);
     } else if (context.spec().evaluatesOnTest()) {
       evaluated(result, test.judge(model));
+    } else if (model.scores().isPresent()) {
+      evaluated(result, history.heldOut(model.scores().get()));
     } else {
       evaluate(
           plans.evaluation(

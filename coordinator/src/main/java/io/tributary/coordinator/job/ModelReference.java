@@ -1,6 +1,7 @@
 package io.tributary.coordinator.job;
 
 import io.tributary.common.exchange.HeadState;
+import io.tributary.common.exchange.SummedScores;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.program.RoundStep;
 import io.tributary.common.wire.Manifest;
@@ -20,6 +21,7 @@ import java.util.Optional;
  * @param next what sites do with it
  * @param solve that has ended with it
  * @param untrained the head's outputs of which the sums show no record, if they tell
+ * @param scores of this model, if the sums hold its validation
  */
 public record ModelReference(
     int round,
@@ -30,7 +32,8 @@ public record ModelReference(
     Optional<RoundProgram.Ending> ending,
     RoundStep next,
     Optional<HeadState.Solve> solve,
-    Optional<BitSet> untrained) {
+    Optional<BitSet> untrained,
+    Optional<SummedScores> scores) {
   /** Whether it is the result of a round or of a solve, and not a step on the way. */
   boolean isResult() {
     return !next.isExchange() || solve.isPresent();

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.exchange.SummedScores;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.Statistics;
@@ -266,6 +267,31 @@ final class RoundHistory {
 
   private static String reason(SiteState state) {
     return state.reason().isEmpty() ? null : state.reason();
+  }
+
+  /** Returns a validation that only secure aggregation has added up. */
+  RoundRecord.HeldOut heldOut(SummedScores total) {
+    try {
+      total.answers().requirePossible(context.spec(), total.scored());
+      return new RoundRecord.HeldOut(
+          new HeldOutLoss(total.loss(), total.examples()).loss(),
+          total.loss(),
+          total.examples(),
+          "summed by secure aggregation",
+          List.of(),
+          classes.scores(total.answers(), total.scored(), null),
+          null,
+          null,
+          classes.unscored(total.answers()),
+          null);
+    } catch (IllegalArgumentException e) {
+      return new RoundRecord.HeldOut(
+          null,
+          0,
+          0,
+          "no loss: the sites have withheld their validation, or one has sent wrong sums",
+          List.of());
+    }
   }
 
   /** What the sites have reported, together. */

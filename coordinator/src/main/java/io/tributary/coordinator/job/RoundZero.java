@@ -127,7 +127,12 @@ final class RoundZero {
           Next.STRAND,
           SlowSites.outOfTime(context, "round 0", Timeout.EVALUATION_DEADLINE, finished.tasks()));
     }
-    history.initial(initial.digest(), history.heldOut(withDeclines(finished)));
+    history.initial(
+        initial.digest(),
+        context.program().hasFirstLoss()
+            ? history.heldOut(withDeclines(finished))
+            : new RoundRecord.HeldOut(
+                null, 0, 0, "no loss: that of a site would show its few cases", List.of()));
     if (halted.getAsBoolean() || finished.tasks().size() >= quorum || connected.size() >= quorum) {
       return Outcome.GO_ON;
     }

@@ -380,7 +380,8 @@ public final class FileModelStore implements ModelStore {
         position.ending(),
         position.next(),
         position.solve(),
-        position.untrained());
+        position.untrained(),
+        position.scores());
   }
 
   private boolean sendsState() {

@@ -3,14 +3,20 @@ package io.tributary.simulation.run;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.client.SitePolicy;
+import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.task.CheckAnswers;
+import io.tributary.client.train.internal.data.PooledRows;
 import io.tributary.common.base.BalancedRounds;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.PooledState;
+import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.internal.ValidationJob;
+import io.tributary.common.program.Trait;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.usage.Require;
 import io.tributary.common.wire.v1.CheckAnswer;
@@ -18,6 +24,7 @@ import io.tributary.coordinator.internal.planning.Answers;
 import io.tributary.coordinator.internal.planning.Plan;
 import io.tributary.coordinator.internal.planning.Planner;
 import io.tributary.coordinator.internal.planning.SiteAnswer;
+import io.tributary.coordinator.internal.planning.Willingness;
 import io.tributary.coordinator.round.Attendance;
 import io.tributary.simulation.virtual.FittedContext;
 import io.tributary.simulation.virtual.NamedSites;
@@ -41,6 +48,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -79,7 +87,7 @@ record ScenarioPlan(
           standIn && OutDirectory.beganWithoutPolicy(out, data.name(false), data.sites());
       if (older && asked == null) {
         listener.warning(
-            "this run or its study began without a policy at its sites, and goes on so. Real sites may give another result: a new --out shows theirs");
+            "this run began without a policy, as runs of earlier releases do, so real sites may give another result. To simulate theirs, name a new --out");
       }
       asked = standIn && !older ? Objects.requireNonNullElse(asked, DEFAULT) : null;
     }
@@ -94,12 +102,20 @@ record ScenarioPlan(
               job,
               (each, site) ->
                   CheckAnswers.simulated(
-                      site.getKey(), each, policy, site.getValue().data().get()));
-      if (plan instanceof Plan.Run) {
+                      site.getKey(),
+                      each,
+                      policy,
+                      site.getValue().data().get(),
+                      job.takesValues()));
+      Optional<String> refusal =
+          plan instanceof Plan.Run
+              ? tooFewCases(plan.outline())
+              : Optional.of(tooFewSites(plan.outline()));
+      if (refusal.isEmpty()) {
         FittedContext.warning(job.job(), longer, false).ifPresent(warn);
         return told(plan.outline(), job.job(), asked, SiteTerms.inRounds(policy));
       }
-      refused(plan.outline());
+      refused(job.job(), "real sites would not run this job: " + refusal.get());
     }
     FittedContext.warning(job.job(), longer, true).ifPresent(listener::warning);
     return withoutPolicy(
@@ -170,12 +186,36 @@ record ScenarioPlan(
               job.round()
                   .withCohort(
                       job.round().cohort(),
-                      Math.min(job.round().quorum(), before.round().quorum())));
+                      Math.max(
+                          job.masksUpdates() ? PrivacyRules.FEWEST_MEMBERS : 1,
+                          Math.min(job.round().quorum(), before.round().quorum()))));
     }
     return new Planned(job, new SiteTerms(asked, policy, declining, plan.notes()));
   }
 
-  private void refused(Plan.Outline plan) {
+  /** A real job finds this out by secure aggregation, and then fails. */
+  private Optional<String> tooFewCases(Plan.Outline plan) {
+    JobSpec job = plan.job();
+    if (!Trait.POOLED_CELLS.holdsFor(job)) {
+      return Optional.empty();
+    }
+    List<String> sites = plan.answers().sites(Willingness::mayAccept);
+    Stage.Pool pool = new Stage.Pool(PooledState.seedOf(job, sites), List.of());
+    List<long[]> counts =
+        deal(job).entrySet().stream()
+            .filter(site -> sites.contains(site.getKey().value()))
+            .map(site -> new PooledRows(job, site.getValue().data().get(), pool).counts())
+            .toList();
+    return PooledState.failure(
+        job,
+        IntStream.range(0, PooledState.classes(job))
+            .filter(
+                label ->
+                    counts.stream().mapToLong(own -> own[label]).sum() >= job.privacy().leastCell())
+            .count());
+  }
+
+  private static String tooFewSites(Plan.Outline plan) {
     SortedMap<String, String> reasons = new TreeMap<>();
     plan.answers()
         .bySite()
@@ -183,16 +223,18 @@ record ScenarioPlan(
             (site, answer) ->
                 Optional.ofNullable(answer.check().refusal())
                     .ifPresent(why -> reasons.put(site, why)));
-    String why =
-        "real sites would not run this job: it needs %d of them, and %d of %d decline (%s)"
-            .formatted(
-                plan.job().round().quorum(),
-                reasons.size(),
-                plan.answers().bySite().size(),
-                Attendance.listed(reasons));
+    return "it needs %d of them, and %d of %d decline (%s)"
+        .formatted(
+            plan.job().round().quorum(),
+            reasons.size(),
+            plan.answers().bySite().size(),
+            Attendance.listed(reasons));
+  }
+
+  private void refused(JobSpec job, String why) {
     if (scenario.policy != null) {
       throw UserErrorException.refused(why + ". Change the job, or --policy");
-    } else if (plan.job().analysis() == null) { // an analysis names each broken rule by itself
+    } else if (job.analysis() == null) { // an analysis names each broken rule by itself
       warn.accept(why + ". The simulation goes on without their policy");
     }
   }
@@ -211,10 +253,12 @@ record ScenarioPlan(
             + " has no group of keys named policy: write it as in a site's file, such as `policy: {least-cell: 5}`");
     ObjectNode stated = keys.withObjectProperty("policy");
     stated.remove("trusted-sites");
-    return ConfigReader.readJson(
-        stated.toString().getBytes(StandardCharsets.UTF_8),
-        SitePolicy.class,
-        file + ", under policy");
+    return PolicyChecks.asStated(
+        ConfigReader.readJson(
+            stated.toString().getBytes(StandardCharsets.UTF_8),
+            SitePolicy.class,
+            file + ", under policy"),
+        stated);
   }
 
   /** Applies the scenario's options to the job, and to each fallback that can take them. */

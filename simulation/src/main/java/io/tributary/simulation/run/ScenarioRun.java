@@ -12,6 +12,7 @@ import io.tributary.common.history.ClassCoverage;
 import io.tributary.common.history.Histories;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.JobClasses;
+import io.tributary.common.job.internal.keys.SiteValues;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDirectory;
@@ -186,6 +187,10 @@ public final class ScenarioRun {
     Optional<Submission> begun =
         BegunJobs.like(keys, () -> JobReader.of(out.resolve("coordinator")));
     Submission submission = submission(keys, begun, sites);
+    if (submission.job().data().features() != null && scenario.initialWeights != null) {
+      ModelConfig start = new ModelDirectory(scenario.initialWeights).description().config();
+      submission = submission.mapped(each -> SiteValues.asIn(start, each));
+    }
     written = submission.stated();
     JobSpec stated = submission.job();
     if (rows != null) {
@@ -254,7 +259,8 @@ public final class ScenarioRun {
       Workers.requireRoom(options.job(), options.workers());
     }
 
-    JobMethod.warnings(written.orElseThrow(), options.job()).forEach(this::warn);
+    JobMethod.warnings(written.orElseThrow(), options.job(), options.terms().notes())
+        .forEach(this::warn);
     Optional.ofNullable(options.initialWeights())
         .map(ModelDirectory::new)
         .ifPresent(start -> warnOfStart(stated, start));

@@ -90,6 +90,9 @@ public final class OutDirectory {
         wanted.set(
             "job", Json.MAPPER.readTree(TaskJobs.continuing(stored, options.job()).toJson()));
       }
+      if (found.has(POLICY) != wanted.has(POLICY)) { // the formats then differ only because of that
+        Stream.of(found, wanted).forEach(run -> run.remove(List.of("format", DEALING)));
+      }
       requireSame(path, found, wanted);
     } else {
       requireEmpty(path);

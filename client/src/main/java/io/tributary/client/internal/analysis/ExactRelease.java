@@ -55,7 +55,11 @@ public final class ExactRelease {
     }
     SiteData data = source.apply(job).filter(SiteData::holdsTable).orElse(null);
     if (data == null) {
-      if (Boolean.TRUE.equals(policy.refuseSimilarRows())) {
+      if (Trait.POOLED_CELLS.holdsFor(job)) {
+        throw new TaskRefusedException(
+            "this site's own trainer reads the table, so its cells cannot be counted for privacy.least-cell",
+            Outlook.UNSUITED.cause(null));
+      } else if (Boolean.TRUE.equals(policy.refuseSimilarRows())) {
         throw new TaskRefusedException(
             "this site's own trainer reads the table, so policy.refuse-similar-rows cannot compare its rows: state local.head: trained",
             Outlook.UNSUITED.cause(null));

@@ -6,16 +6,20 @@ import io.tributary.client.internal.terms.RecentKeys;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.TaskRefusedException;
+import io.tributary.client.train.internal.data.CommonValues;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.wire.SiteCheck;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -83,6 +87,31 @@ public final class ReleaseGate {
         : Optional.empty();
   }
 
+  /** Returns the values that a job lacks, as far as the policy lets their names leave. */
+  public Map<String, List<String>> commonValues(JobSpec job, SitePolicy policy, SiteData data) {
+    Map<String, List<String>> values =
+        new TreeMap<>(
+            CommonValues.of(job, data, Math.max(SiteCheck.LEAST_COUNT, policy.leastCell())));
+    String label =
+        job.analysis() == null ? job.data().label().name() : job.analysis().outcome().name();
+    if (Boolean.FALSE.equals(policy.sendLabels())) {
+      values.remove(label);
+    }
+    if (values.isEmpty()
+        || refusal(
+                ExactRelease.ofStatistics(
+                    job,
+                    policy,
+                    data.table().orElseThrow(),
+                    Stream.concat(values.keySet().stream(), Stream.of(label)).distinct().toList()))
+            .isPresent()) {
+      return Map.of();
+    }
+    audit.note(
+        "site", "named-values", "name", job.name(), "columns", String.join(", ", values.keySet()));
+    return values;
+  }
+
   /** Whether this site has begun to answer this run of an analysis. */
   public boolean hasAnalysis(String run) {
     return files != null && files.hasAnalysis(run);
@@ -104,6 +133,10 @@ public final class ReleaseGate {
       ExactRelease.ofSolving(job, policy, newest).ifPresent(release -> check(run, release));
     }
     return found;
+  }
+
+  public Optional<SiteData> plannedData(JobSpec job) {
+    return planned.apply(job);
   }
 
   /** Admits a task, if its job solves a table's model. */

@@ -25,6 +25,15 @@ public final class ReleasePolicy {
     } else if (!givesStatistics) {
       return Optional.of(
           "the exact sums of a table count the rows of each value, and this site gives such counts only with policy.statistics: true");
+    } else if (Trait.POOLED_CELLS.holdsFor(job)) {
+      if (Boolean.FALSE.equals(policy.pooledCells())) {
+        return Optional.of(
+            "this site counts its own cells, because its policy sets pooled-cells, one-class or repeat-masked to false");
+      } else if (job.privacy().leastCell() < policy.leastCell()) {
+        return Optional.of(
+            "privacy.least-cell is %d but this site's policy.least-cell is %d: raise the job's"
+                .formatted(job.privacy().leastCell(), policy.leastCell()));
+      }
     }
     AnalysisRules.Method method =
         job.data().classNames() == null

@@ -3,6 +3,7 @@ package io.tributary.client.internal.consent;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.program.Disclosure;
 import io.tributary.common.program.Release;
+import io.tributary.common.program.Trait;
 import java.util.List;
 import java.util.Locale;
 
@@ -30,10 +31,14 @@ public final class HeadSumsReview {
             : "The coordinator sees this site's own sums: there is no secure aggregation.",
         noisy
             ? "This site clips each record's part of them, whatever the coordinator sends, and the job's epsilon covers them."
-            : job.data().features() != null
+            : Trait.POOLED_CELLS.holdsFor(job)
                 ? NO_NOISE
-                    + " A row's vector is its columns. Each sum of a class, a value or a stretch of a number is of nobody, or of at least policy.least-cell persons. Without data.person, each row counts as a person. The sums also hold the cross tables of the columns, whose cells are not checked and may be of one person. A site with fewer rows than the model has weights can reveal its rows."
-                : NO_NOISE
-                    + " They show the vector of a record that is alone in its class, and can reveal others. A vector can betray its text or image.");
+                    + " This site's sums may be of single persons, so only the masks hide them. The coordinator is trusted to say which classes and values %d persons have in all, and the others are merged. Cross tables are not checked. Comparing jobs with and without this site shows its sums roughly."
+                        .formatted(job.privacy().leastCell())
+                : job.data().features() != null
+                    ? NO_NOISE
+                        + " A row's vector is its columns. Each sum of a class, a value or a stretch of a number is of nobody, or of at least policy.least-cell persons. Without data.person, each row counts as a person. The sums also hold the cross tables of the columns, whose cells are not checked and may be of one person. A site with fewer rows than the model has weights can reveal its rows."
+                    : NO_NOISE
+                        + " They show the vector of a record that is alone in its class, and can reveal others. A vector can betray its text or image.");
   }
 }

@@ -1,9 +1,11 @@
 package io.tributary.client.internal.consent;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.client.SitePolicy;
 import io.tributary.client.internal.analysis.ReleasePolicy;
 import io.tributary.common.algorithm.QFedAvg;
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Statistics;
@@ -118,6 +120,19 @@ public final class PolicyChecks {
     return Optional.ofNullable(why)
         .or(() -> ReleasePolicy.objection(policy, givesStatistics(policy), job))
         .or(() -> objectionToUpdates(policy, job, job.rounds()));
+  }
+
+  /**
+   * A job with pooled cells takes sites of one class and may be repeated, unless a file forbids
+   * either.
+   */
+  public static SitePolicy asStated(SitePolicy policy, JsonNode keys) {
+    boolean forbids =
+        (keys.hasNonNull("one-class") && !policy.oneClass())
+            || (keys.hasNonNull("repeat-masked") && !policy.repeatMasked());
+    return forbids && policy.pooledCells() == null
+        ? Kinds.with(policy, "pooled-cells", false)
+        : policy;
   }
 
   /** Whether {@code policy.models} rules the job out. */

@@ -11,6 +11,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.internal.DraftedSettings;
 import io.tributary.common.job.internal.JobClasses;
+import io.tributary.common.job.internal.keys.SiteValues;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.program.Disclosure;
 import io.tributary.common.program.Release;
@@ -90,7 +91,10 @@ public final class ReviewOpening {
       if (job.data().heldOutShare() == 1) {
         sentences.add("All of this site's records are its validation set.");
       }
-      sentences.addAll(ofEvaluations(job, leaving));
+      sentences.addAll(
+          program.has(Trait.POOLED_CELLS)
+              ? List.of(Disclosure.POOLED_COUNTS.text())
+              : ofEvaluations(job, leaving));
       if (job.protectsRecords()) {
         sentences.add(
             "This site adds noise, which limits what the job reveals of any one record (differential privacy, epsilon %s, delta %s). The number of records is not protected."
@@ -116,6 +120,7 @@ public final class ReviewOpening {
 
   private static boolean concerns(JobSpec job, Disclosure disclosure) {
     return switch (disclosure) {
+      case COMMON_VALUES -> SiteValues.mayEnter(job);
       case ROUGH_SIZE -> TunedDefaults.followsData(job);
       // The answer may have turned this job's balanced rounds into others.
       case PROSE -> TunedDefaults.followsData(job) && job.objective() == Objective.LANGUAGE_MODEL;

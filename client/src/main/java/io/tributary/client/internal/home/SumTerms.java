@@ -38,6 +38,9 @@ public record SumTerms(
     String label, String training, List<String> sites, RowSample rows, String vectors, Long seed) {
   private static final int MAX_BYTES = 128 << 10;
 
+  /** Stands for the training of a run whose sums lack a random part of the rows. */
+  private static final String SAMPLED = "sampled";
+
   public static SumTerms of(TaskOrder order) {
     return of(
         order.terms().job(), order.masking() == null ? null : order.masking().members().names());
@@ -63,9 +66,11 @@ public record SumTerms(
         job.modelConfig() instanceof TableConfig table && table.label().name() != null
             ? table.label().name().toLowerCase(Locale.ROOT).replaceAll("[^\\p{L}\\p{N}]", "")
             : null,
-        Sha256.hex(
-            ConfigReader.toCanonicalJson(
-                List.of(job.seed(), job.rounds(), job.model(), job.data(), job.local()))),
+        Trait.POOLED_CELLS.holdsFor(job)
+            ? SAMPLED
+            : Sha256.hex(
+                ConfigReader.toCanonicalJson(
+                    List.of(job.seed(), job.rounds(), job.model(), job.data(), job.local()))),
         fixed ? members.stream().map(SiteName::value).toList() : null,
         null,
         RoundProgram.of(job).sends(Payload.HEAD_SUMS) ? vectorsOf(job).hex() : null,
@@ -98,7 +103,8 @@ public record SumTerms(
    * use but on changed data, and would show that change.
    */
   public boolean mayFollow(SumTerms earlier) {
-    return (label != null && earlier.label != null && !label.equals(earlier.label))
+    return SAMPLED.equals(earlier.training)
+        || (label != null && earlier.label != null && !label.equals(earlier.label))
         || (rows != null && earlier.rows != null && rows.isApartFrom(earlier.rows))
         || (sites != null && sites.equals(earlier.sites) && !training.equals(earlier.training));
   }

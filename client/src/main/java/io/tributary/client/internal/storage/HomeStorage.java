@@ -29,6 +29,7 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.exchange.Stage;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.receipts.LogFile;
@@ -316,7 +317,8 @@ public final class HomeStorage implements ClientStorage {
     String run = order.id().runId();
     Path file = home.sumTerms(run).resolveSibling(run + ".records");
     byte[] now = ByteBuffer.allocate(Long.BYTES).putLong(fingerprint).array();
-    if (order.id().round() == 1 && Files.notExists(file)) {
+    if ((order.id().round() == 1 || order.stage().kind() == Stage.Kind.ROLL_CALL)
+        && Files.notExists(file)) {
       DurableFiles.writeOwnerOnly(file, now);
     } else if (Files.notExists(file) || !Arrays.equals(BoundedFile.read(file, Long.BYTES), now)) {
       throw new TaskRefusedException(

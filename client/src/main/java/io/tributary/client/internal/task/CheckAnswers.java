@@ -4,6 +4,7 @@ import io.tributary.client.SitePolicy;
 import io.tributary.client.SiteTraining;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.internal.analysis.ReleaseGate;
+import io.tributary.client.internal.consent.JobExaminer;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.consent.SiteConsent;
 import io.tributary.client.internal.storage.MemoryStorage;
@@ -16,11 +17,13 @@ import io.tributary.common.base.BalancedRounds;
 import io.tributary.common.base.FittedRounds;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.keys.SiteValues;
 import io.tributary.common.program.Trait;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.ClientMessages;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.common.wire.v1.CheckAnswer;
+import io.tributary.common.wire.v1.ColumnValues;
 import io.tributary.common.wire.v1.Obstacle;
 import io.tributary.common.wire.v1.Permission;
 import io.tributary.common.wire.v1.Verdict;
@@ -32,7 +35,7 @@ public record CheckAnswers(JobSpec job, SitePolicy policy, Supplier<Optional<Sit
 
   /** Returns the answer of a new site with this policy, whose steward approves. */
   public static CheckAnswer simulated(
-      SiteName site, JobSpec job, SitePolicy policy, SiteData data) {
+      SiteName site, JobSpec job, SitePolicy policy, SiteData data, boolean wantsValues) {
     ModelTrainer trainer =
         new ModelTrainer(null, data)
             .acceptingOneClass(policy.oneClass())
@@ -52,13 +55,47 @@ public record CheckAnswers(JobSpec job, SitePolicy policy, Supplier<Optional<Sit
                         any ->
                             !job.protectsRecords()
                                 && PolicyChecks.objectionToModel(policy, job).isEmpty()))
-        .of(checked)
+        .of(checked, wantsValues, ReleaseGate.NONE)
         .build();
   }
 
-  CheckAnswer.Builder of(Checked checked) {
-    return answer(
-        checked.check(), checked.obstacle(ofPolicy()), PolicyChecks.givesStatistics(policy));
+  CheckAnswer.Builder of(Checked checked, boolean wantsValues, ReleaseGate gate) {
+    boolean describes = PolicyChecks.givesStatistics(policy);
+    CheckAnswer.Builder answer =
+        answer(
+            checked.check(),
+            checked.kind() == JobExaminer.Kind.UNFIT_RECORDS && hasOneClass()
+                ? Obstacle.OBSTACLE_FEW_ROWS
+                : checked.obstacle(ofPolicy()),
+            describes);
+    if (wantsValues
+        && describes
+        && SiteValues.mayEnter(job)
+        && (checked.kind() == JobExaminer.Kind.FITS
+            || checked.kind() == JobExaminer.Kind.UNFIT_RECORDS)) {
+      data.get()
+          .ifPresent(
+              own ->
+                  gate.commonValues(job, policy, own)
+                      .forEach(
+                          (column, values) ->
+                              answer.putCommonValues(
+                                  column, ColumnValues.newBuilder().addAllValues(values).build())));
+    }
+    return answer;
+  }
+
+  /** Whether only {@code policy.one-class} is in the way. */
+  private boolean hasOneClass() {
+    return job.data().features() != null
+        && data.get()
+            .filter(SiteData::holdsTable)
+            .filter(own -> !serves(own, policy.oneClass()) && serves(own, true))
+            .isPresent();
+  }
+
+  private boolean serves(SiteData own, boolean oneClass) {
+    return own.examples(job, oneClass, toldByTheCheck -> {}).check().refusal() == null;
   }
 
   /**
@@ -87,6 +124,9 @@ public record CheckAnswers(JobSpec job, SitePolicy policy, Supplier<Optional<Sit
   private CheckAnswer.Builder answer(SiteCheck check, Obstacle obstacle, boolean describes) {
     CheckAnswer.Builder answer =
         ClientMessages.checked(0, check, obstacle).getCheckAnswer().toBuilder();
+    if (Trait.EXACT_TABLE_MODEL.holdsFor(job)) {
+      answer.setLeastCell(policy.leastCell());
+    }
     boolean accepts = check.refusal() == null;
     if (!accepts) {
       answer.setLacking(

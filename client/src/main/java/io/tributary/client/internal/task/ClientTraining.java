@@ -21,6 +21,7 @@ import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.TrainingTask;
+import io.tributary.client.train.internal.data.PooledRows;
 import io.tributary.common.algorithm.Algorithm;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.Exchanges;
@@ -35,6 +36,7 @@ import io.tributary.common.model.TableConfig;
 import io.tributary.common.program.Payload;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.program.SolvingProgram;
+import io.tributary.common.program.Trait;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.store.DurableFiles;
@@ -166,7 +168,10 @@ public final class ClientTraining {
         switch (payload) {
           case UPDATE -> update(order, masks, weights, control);
           case NOISY_UPDATE -> noisyUpdate(order, masks, weights, control);
-          case HEAD_SUMS -> sums(order, masks, headSums(order, weights, control));
+          case HEAD_SUMS ->
+              Trait.POOLED_CELLS.holdsFor(order.terms().job())
+                  ? sums(order, masks, pooledSums(order, weights, control))
+                  : sums(order, masks, headSums(order, weights, control));
           case NOISY_HEAD_SUMS -> noisySums(order, masks, weights, control);
           case ANALYSIS_SUMS -> sums(order, masks, analysisSums(order, weights, control));
         };
@@ -268,14 +273,26 @@ public final class ClientTraining {
       storage.requireSameRecords(order, words[HeadSums.wordCount(shape, census)]);
     }
     gate.admitSolving(order, datasets.policyFor(job));
-    HeadSums sums = HeadSums.read(shape, census, words);
-    if (!PolicyChecks.lets(datasets.policyFor(job), JobSpec.TRAINING_METRICS.get(0))) {
-      sums.withholdTrainingLoss();
+    return new SolvingProgram(job)
+        .upload(census)
+        .values(
+            PooledAnswers.allowed(HeadSums.read(shape, census, words), datasets.policyFor(job)));
+  }
+
+  private long[] pooledSums(TaskOrder order, float[] weights, TaskControl control)
+      throws IOException {
+    JobSpec job = order.terms().job();
+    gate.admitSolving(order, datasets.policyFor(job));
+    PooledRows rows =
+        new PooledRows(
+            job,
+            (trainer instanceof SiteClasses.Holder holder ? holder.data() : gate.plannedData(job))
+                .orElseThrow(),
+            order.stage().pool());
+    if (!storage.isSimulated()) {
+      storage.requireSameRecords(order, rows.fingerprint());
     }
-    if (!PolicyChecks.lets(datasets.policyFor(job), MetricNames.LOSS)) {
-      sums.withholdValidation();
-    }
-    return new SolvingProgram(job).upload(census).values(sums);
+    return PooledAnswers.values(order, rows, datasets.policyFor(job), weights, control);
   }
 
   private long[] analysisSums(TaskOrder order, float[] state, TaskControl control)
@@ -424,6 +441,9 @@ public final class ClientTraining {
     }
     if (evaluation.exampleCount() < 1) {
       throw new TaskRefusedException("this site has no validation data to evaluate a model on");
+    }
+    if (Trait.POOLED_CELLS.holdsFor(task.job())) {
+      return PooledAnswers.unmasked(task, evaluation);
     }
     return PolicyChecks.lets(datasets.policyFor(task.job()), MetricNames.SCORES)
         ? evaluation

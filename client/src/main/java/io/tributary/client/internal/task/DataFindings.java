@@ -58,6 +58,7 @@ public final class DataFindings {
   public static Optional<CoarseRows> coarseRows(JobSpec job, SiteData data, int leastCell) {
     try {
       return Trait.EXACT_TABLE_MODEL.holdsFor(job)
+              && !Trait.POOLED_CELLS.holdsFor(job)
               && Datasets.atSite(job, data, true).split() instanceof Split.OfRows rows
           ? Optional.of(new CoarseRows(rows.scaled(), rows.training(), rows.persons(), leastCell))
           : Optional.empty();

@@ -64,7 +64,7 @@ final class MaskedRepeats {
   void requireNone(TaskOrder order, Supplier<Digest> weights) throws IOException {
     JobSpec job = order.terms().job();
     Map<Digest, String> used =
-        datasets.policyFor(job).repeatMasked()
+        mayRepeat(job)
             ? Map.of()
             : storage.maskedBases(
                 order.id().runId()::equals,
@@ -78,12 +78,14 @@ final class MaskedRepeats {
     }
   }
 
+  /** A solve with pooled cells leaves other rows out whenever it has other sites. */
+  private boolean mayRepeat(JobSpec job) {
+    return datasets.policyFor(job).repeatMasked() || Trait.POOLED_CELLS.holdsFor(job);
+  }
+
   /** Says why the job's first task will be refused, whichever sites take part. */
   Optional<String> foreseen(JobSpec job) {
-    if (job.rounds() == 0
-        || job.analysis() != null
-        || job.protectsRecords()
-        || datasets.policyFor(job).repeatMasked()) {
+    if (job.rounds() == 0 || job.analysis() != null || job.protectsRecords() || mayRepeat(job)) {
       return Optional.empty();
     }
     try {

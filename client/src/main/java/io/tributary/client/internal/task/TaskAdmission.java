@@ -299,7 +299,7 @@ public final class TaskAdmission implements JobExaminer {
         if (checked.preparing() && mayWait) {
           return Optional.empty();
         }
-        answer = answers.of(checked);
+        answer = answers.of(checked, request.getWantsValues(), gate);
         LOG.info(
             "job={} the coordinator asks whether this site could take part: {}",
             job.name(),

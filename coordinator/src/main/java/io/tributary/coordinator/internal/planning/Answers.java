@@ -1,9 +1,11 @@
 package io.tributary.coordinator.internal.planning;
 
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -13,8 +15,12 @@ public record Answers(SortedMap<String, SiteAnswer> bySite) {
   static final Answers NONE = new Answers(Collections.emptySortedMap());
 
   public List<String> sites(Predicate<Willingness> wanted) {
+    return saying(answer -> wanted.test(answer.willingness()));
+  }
+
+  List<String> saying(Predicate<SiteAnswer> wanted) {
     return bySite.entrySet().stream()
-        .filter(site -> wanted.test(site.getValue().willingness()))
+        .filter(site -> wanted.test(site.getValue()))
         .map(Map.Entry::getKey)
         .toList();
   }
@@ -46,6 +52,22 @@ public record Answers(SortedMap<String, SiteAnswer> bySite) {
             (was, is) ->
                 was == Willingness.ACCEPTS ? is != was : was.mayAccept() && !is.mayAccept())
         .isEmpty();
+  }
+
+  /** Returns the values that sites have named, in an order that shows no site. */
+  Map<String, List<String>> values() {
+    Map<String, List<String>> all = new TreeMap<>();
+    bySite
+        .values()
+        .forEach(
+            answer ->
+                answer
+                    .values()
+                    .forEach(
+                        (column, values) ->
+                            all.computeIfAbsent(column, any -> new ArrayList<>()).addAll(values)));
+    all.replaceAll((column, values) -> values.stream().distinct().sorted().toList());
+    return all;
   }
 
   long largestSite() {

@@ -6,7 +6,6 @@ import io.tributary.common.history.PlanNote;
 import io.tributary.common.job.JobSpec;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 
 /** What is to happen with a job that has not begun. */
@@ -17,7 +16,7 @@ public sealed interface Plan {
    *
    * @param only the sites to ask; empty for all
    */
-  record Ask(JobSpec job, Set<String> only) implements Plan {}
+  record Ask(JobSpec job, Set<String> only, boolean wantsValues) implements Plan {}
 
   /**
    * The job waits for sites that may change it, until they come or a clock runs out.
@@ -35,6 +34,14 @@ public sealed interface Plan {
     Outline outline();
   }
 
+  /**
+   * A way around the cost of a plan.
+   *
+   * @param action what it means, in words for a button
+   * @param keys what the job's file has to state for it
+   */
+  record Alternative(String action, String keys, Submission job) {}
+
   record Run(Outline outline) implements Decided {}
 
   /** Too few sites are left for the job's quorum. */
@@ -44,14 +51,14 @@ public sealed interface Plan {
    * A job as it would run, and with whom.
    *
    * @param answers none if nothing depended on them
-   * @param alternative the same job for fewer sites, with which it needs no costly fallback
+   * @param alternatives edits of the job with which its plan has no cost
    */
   record Outline(
       JobSpec job,
       Answers answers,
       List<Facts.Site> away,
       List<PlanNote> notes,
-      Optional<Submission> alternative) {
+      List<Alternative> alternatives) {
     public JobMethod.Kind method() {
       return JobMethod.kind(job);
     }

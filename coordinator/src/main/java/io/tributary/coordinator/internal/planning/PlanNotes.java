@@ -11,7 +11,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -21,21 +20,18 @@ import org.jspecify.annotations.Nullable;
 /** Collects the notes of one plan. */
 final class PlanNotes {
   private final List<PlanNote> notes = new ArrayList<>();
+  private @Nullable String notPooled;
 
   List<PlanNote> all() {
     return List.copyOf(notes);
   }
 
-  /** Returns the sites for which the job takes a weaker method. */
-  Set<String> costlySites() {
-    return notes.stream()
-        .filter(note -> note.cost() != null)
-        .flatMap(note -> note.sites().stream())
-        .collect(Collectors.toSet());
+  void add(Kind kind, List<String> sites, List<String> keys, @Nullable String reason) {
+    notes.add(PlanNote.of(kind, sites, keys, reason, null));
   }
 
-  void prose() {
-    notes.add(PlanNote.of(Kind.PROSE, List.of(), List.of(), null, null));
+  void notPooled(String why) {
+    notPooled = "Secure aggregation would let them take part in the solve, but " + why + ".";
   }
 
   /** Each older release gets its own note, since only some of them cost anything. */
@@ -76,7 +72,9 @@ final class PlanNotes {
             fallback(
                 kind,
                 sites,
-                Objects.requireNonNull(before.bySite().get(sites.get(0))).check().refusal(),
+                kind == Kind.FALLBACK_FOR_SMALL_SITES
+                    ? notPooled
+                    : Objects.requireNonNull(before.bySite().get(sites.get(0))).check().refusal(),
                 wanted,
                 chosen));
   }
@@ -112,7 +110,9 @@ final class PlanNotes {
     away.forEach(site -> reasons.put(site.name(), site.whyAway()));
     small.forEach(reasons::remove);
     if (!small.isEmpty()) {
-      notes.add(PlanNote.of(Kind.SMALL_SITES_LEFT_OUT, small, List.of(), null, null));
+      notes.add(
+          PlanNote.of(
+              Kind.SMALL_SITES_LEFT_OUT, small, List.of(), notPooled, PlanNote.Cost.ACCURACY));
     }
     reasons.keySet().stream()
         .collect(Collectors.groupingBy(reasons::get, LinkedHashMap::new, Collectors.toList()))

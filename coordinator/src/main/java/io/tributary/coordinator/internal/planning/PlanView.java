@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,7 +41,7 @@ public record PlanView(
     List<String> notes,
     List<String> warnings,
     List<String> costs,
-    @Nullable Alternative alternative) {
+    List<Alternative> alternatives) {
 
   public enum Outcome {
     @JsonProperty("run")
@@ -53,8 +52,8 @@ public record PlanView(
     REFUSE
   }
 
-  /** The job for fewer sites, as a body of {@code POST /v1/jobs}. */
-  public record Alternative(List<String> without, String body) {}
+  /** A {@link Plan.Alternative}, with its job as a body of {@code POST /v1/jobs}. */
+  public record Alternative(String action, String keys, String body) {}
 
   public static PlanView of(Plan.Decided plan, Submission submitted) {
     Plan.Outline outline = plan.outline();
@@ -73,7 +72,8 @@ public record PlanView(
       }
     }
     warnings.addAll(
-        JobMethod.warnings(submitted.stated().orElseGet(() -> StatedJob.copyOf(job)), job));
+        JobMethod.warnings(
+            submitted.stated().orElseGet(() -> StatedJob.copyOf(job)), job, outline.notes()));
     List<Long> records =
         checks.values().stream().map(SiteCheck::usableRows).filter(Objects::nonNull).toList();
     // A site that is away, or that waits for its steward, may be large.
@@ -84,7 +84,13 @@ public record PlanView(
     return new PlanView(
         plan instanceof Plan.Refuse ? Outcome.REFUSE : ready ? Outcome.RUN : Outcome.WAIT,
         KebabCase.of(outline.method()),
-        JobMethod.name(job).orElse(null),
+        JobMethod.name(job)
+            .orElse(
+                switch (outline.method()) {
+                  case TRAINED -> "training by local steps, in rounds 1 to " + job.rounds();
+                  case DP_SGD -> "DP-SGD, in rounds 1 to " + job.rounds();
+                  default -> null;
+                }),
         job.round().quorum(),
         checks,
         answers.sites(answer -> answer.mayAccept() && answer != Willingness.ACCEPTS),
@@ -93,17 +99,14 @@ public record PlanView(
         notes,
         warnings,
         costs,
-        outline
-            .alternative()
+        outline.alternatives().stream()
             .map(
-                named ->
+                other ->
                     new Alternative(
-                        Stream.concat(checks.keySet().stream(), away.keySet().stream())
-                            .distinct()
-                            .filter(site -> !named.job().namedSites().contains(site))
-                            .toList(),
-                        new String(named.toJson(), StandardCharsets.UTF_8)))
-            .orElse(null));
+                        other.action(),
+                        other.keys(),
+                        new String(other.job().toJson(), StandardCharsets.UTF_8)))
+            .toList());
   }
 
   public List<String> accepting() {

@@ -2,17 +2,23 @@ package io.tributary.coordinator.internal.planning;
 
 import io.tributary.common.base.FittedRounds;
 import io.tributary.common.base.Submission;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.history.PlanNote;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.job.internal.keys.JobKeys;
-import io.tributary.common.older.EarlierDefaults;
+import io.tributary.common.job.internal.keys.SiteValues;
 import io.tributary.common.older.StatedTimes;
 import io.tributary.common.program.Trait;
+import io.tributary.common.store.Json;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -20,11 +26,12 @@ import java.util.stream.Stream;
  * function: whoever gets a {@link Plan.Ask} adds the answers to the facts, and calls it again.
  *
  * <pre>
- *   wait for sites ─► prose ─► rounds ─► releases ─► cohort ─► policies ─► approvals ─► run or refuse
+ *   wait ─► values ─► small sites ─► prose ─► rounds ─► releases ─► cohort ─► policies ─► approvals
  * </pre>
  */
 public final class Planner {
   private final Facts facts;
+  private final boolean wantsValues;
 
   /** Ends a pass at its first open question, so that the rules can be written as plain calls. */
   private static final class Unanswered extends RuntimeException {
@@ -36,7 +43,8 @@ public final class Planner {
     }
   }
 
-  private Planner(Facts facts) {
+  private Planner(Submission job, Facts facts) {
+    this.wantsValues = job.takesValues();
     this.facts = facts;
   }
 
@@ -44,9 +52,10 @@ public final class Planner {
     try {
       return facts
           .clocks()
-          .filter(any -> mayChange(job))
+          .filter(
+              any -> mayChange(job) || (job.takesValues() && SiteValues.hasOpenCategory(job.job())))
           .flatMap(clocks -> clocks.of(job, facts))
-          .orElseGet(() -> new Planner(facts).decide(job));
+          .orElseGet(() -> new Planner(job, facts).decide(job));
     } catch (Unanswered e) {
       return e.question;
     }
@@ -75,13 +84,14 @@ public final class Planner {
 
   /** Returns the job that would run if all connected sites accepted it. */
   public static JobSpec draft(Submission job, Facts facts) {
-    Planner planner = new Planner(facts);
+    Planner planner = new Planner(job, facts);
     return planner.cohort(job).draft(planner.knownToAll(job).get(0));
   }
 
   private Plan.Decided decide(Submission submitted) {
-    Submission job = submitted;
     PlanNotes notes = new PlanNotes();
+    Submission job = withSiteValues(submitted, notes);
+    job = SmallSites.pooled(job, draft(job, facts), this::askDraft, notes).orElse(job);
     JobSpec found = draft(job, facts);
     Answers objections = Answers.NONE;
     if (Submission.hasDefaults(job.job())) {
@@ -91,7 +101,7 @@ public final class Planner {
                   other ->
                       askDraft(submitted).haveOnlyProse()
                           && askDraft(submitted).holdFor(askDraft(other)));
-      prose.ifPresent(any -> notes.prose());
+      prose.ifPresent(any -> notes.add(PlanNote.Kind.PROSE, List.of(), List.of(), null));
       job = prose.orElse(job);
       Submission sized = withFittedRounds(job);
       List<JobSpec> choices = knownToAll(sized);
@@ -111,19 +121,22 @@ public final class Planner {
     Answers answers =
         asks
             ? ask(chosen)
-            : facts.answers().getOrDefault(new Plan.Ask(chosen, Set.of()), Answers.NONE);
+            : facts
+                .answers()
+                .getOrDefault(new Plan.Ask(chosen, Set.of(), wantsValues), Answers.NONE);
     notes.olderSites(settled, facts.sites());
     notes.objections(known.get(0), chosen, objections, answers);
     notes.attendance(answers, facts.away());
-    Plan.Outline outline =
-        new Plan.Outline(
-            chosen,
-            answers,
-            facts.away(),
-            notes.all(),
-            facts.purpose() == Facts.Purpose.PREVIEW
-                ? without(notes.costlySites(), submitted, answers)
-                : Optional.empty());
+    Plan.Outline outline = new Plan.Outline(chosen, answers, facts.away(), notes.all(), List.of());
+    if (facts.purpose() == Facts.Purpose.PREVIEW) {
+      outline =
+          new Plan.Outline(
+              chosen,
+              answers,
+              facts.away(),
+              notes.all(),
+              new Alternatives(submitted, facts, this::decideEdited).to(outline));
+    }
     int declining =
         (int)
             facts.sites().stream()
@@ -134,6 +147,32 @@ public final class Planner {
     return facts.sites().size() - declining < chosen.round().quorum()
         ? new Plan.Refuse(outline)
         : new Plan.Run(outline);
+  }
+
+  /** Adds the sites' common categories and classes, unless a site accepts only the job as it is. */
+  private Submission withSiteValues(Submission job, PlanNotes notes) {
+    Answers before = wantsValues ? askDraft(job) : Answers.NONE;
+    Map<String, List<String>> values = before.values();
+    if (values.isEmpty()) {
+      return job;
+    }
+    Submission grown = job.mapped(each -> SiteValues.added(each, values));
+    boolean taken = before.holdFor(askDraft(grown));
+    Answers left = taken ? askDraft(grown) : before;
+    Predicate<SiteAnswer> names = answer -> !answer.values().isEmpty();
+    List<String> added =
+        values.keySet().stream().filter(column -> !left.values().containsKey(column)).toList();
+    if (!added.isEmpty()) {
+      notes.add(PlanNote.Kind.VALUES_ADDED, before.saying(names), added, null);
+    }
+    if (!left.values().isEmpty()) {
+      notes.add(
+          PlanNote.Kind.VALUES_LACKING,
+          left.saying(names),
+          List.copyOf(left.values().keySet()),
+          OneLine.of(Json.of(left.values()), 2_000));
+    }
+    return taken ? grown : job;
   }
 
   /** Fits open rounds to the largest site, unless a site accepts only the job as it is. */
@@ -198,7 +237,7 @@ public final class Planner {
     return !doubtful.isEmpty()
         && !answers
             .changing(
-                answered(new Plan.Ask(fallback, doubtful)),
+                answered(new Plan.Ask(fallback, doubtful, wantsValues)),
                 (was, is) ->
                     open.contains(was)
                         && is != was
@@ -207,32 +246,16 @@ public final class Planner {
         && answers.holdFor(ask(fallback));
   }
 
-  /**
-   * Returns the job for the other willing sites, if they would run it without a costly fallback.
-   */
-  private Optional<Submission> without(Set<String> costly, Submission job, Answers answers) {
-    List<String> others =
-        answers.sites(Willingness::mayAccept).stream()
-            .filter(site -> !costly.contains(site))
-            .toList();
-    if (costly.isEmpty() || others.isEmpty()) {
-      return Optional.empty();
-    }
-    Facts fewer =
+  private Plan.Decided decideEdited(Submission job) {
+    Facts own =
         new Facts(
-            facts.purpose(),
-            facts.sites().stream().filter(site -> others.contains(site.name())).toList(),
+            Facts.Purpose.SIMULATION,
+            facts.sites().stream()
+                .filter(site -> ValidationJob.trainsAt(job.job(), site.name()))
+                .toList(),
             facts.answers(),
             Optional.empty());
-    return EarlierDefaults.forSites(job, others)
-        .flatMap(
-            named -> {
-              Plan.Decided plan = new Planner(fewer).decide(named.mapped(StatedTimes::unmarked));
-              return plan instanceof Plan.Run
-                      && plan.outline().notes().stream().allMatch(note -> note.cost() == null)
-                  ? Optional.of(named)
-                  : plan.outline().alternative();
-            });
+    return new Planner(job, own).decide(job.mapped(StatedTimes::unmarked));
   }
 
   private OpenCohort cohort(Submission job) {
@@ -244,7 +267,7 @@ public final class Planner {
   }
 
   private Answers ask(JobSpec job) {
-    return answered(new Plan.Ask(job, Set.of()));
+    return answered(new Plan.Ask(job, Set.of(), wantsValues));
   }
 
   private Answers answered(Plan.Ask question) {

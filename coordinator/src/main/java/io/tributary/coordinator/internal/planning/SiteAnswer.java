@@ -2,6 +2,7 @@ package io.tributary.coordinator.internal.planning;
 
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.Feature;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.common.wire.v1.CheckAnswer;
@@ -10,6 +11,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,16 +20,20 @@ import org.jspecify.annotations.Nullable;
  * @param roughExamples 0 for a small site, or one that does not tell
  * @param prose whether its texts are prose; null if it does not tell
  * @param merged the columns in which it changes many rare values
+ * @param leastCell 0 unless the site could apply it to the totals of all sites
+ * @param values by column, its common ones that the job lacks
  */
 public record SiteAnswer(
     Willingness willingness,
     SiteCheck check,
     long roughExamples,
     @Nullable Boolean prose,
-    List<String> merged) {
+    List<String> merged,
+    int leastCell,
+    Map<String, List<String>> values) {
 
   public SiteAnswer(Willingness willingness, SiteCheck check) {
-    this(willingness, check, 0, null, List.of());
+    this(willingness, check, 0, null, List.of(), 0, Map.of());
   }
 
   /** Stands in for a site that is not asked. */
@@ -45,6 +51,12 @@ public record SiteAnswer(
     } else if (job.analysis() != null) {
       columns.addAll(job.analysis().columnNames());
     }
+    Map<String, List<String>> values = new TreeMap<>();
+    among(columns, answer.getCommonValuesMap())
+        .forEach(
+            (column, named) ->
+                values.put(
+                    column, named.getValuesList().stream().limit(Feature.MAX_VALUES).toList()));
     return new SiteAnswer(
         Willingness.of(answer),
         new SiteCheck(
@@ -57,15 +69,17 @@ public record SiteAnswer(
             among(columns, answer.getFilledValuesMap())),
         answer.getRoughExamples(),
         answer.hasProse() ? answer.getProse() : null,
-        among(columns, answer.getMergedColumnsList()));
+        among(columns, answer.getMergedColumnsList()),
+        answer.getLeastCell(),
+        values);
   }
 
   private static List<String> among(Set<String> columns, List<String> names) {
     return names.stream().filter(columns::contains).distinct().toList();
   }
 
-  private static Map<String, Long> among(Set<String> columns, Map<String, Long> counts) {
-    Map<String, Long> known = new HashMap<>(counts);
+  private static <T> Map<String, T> among(Set<String> columns, Map<String, T> all) {
+    Map<String, T> known = new HashMap<>(all);
     known.keySet().retainAll(columns);
     return known;
   }

@@ -4,6 +4,7 @@ import io.tributary.common.base.Submission;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.job.internal.ValidationJob;
+import io.tributary.common.job.internal.keys.SiteValues;
 import io.tributary.common.time.Timeout;
 import java.util.List;
 import java.util.Map;
@@ -36,12 +37,14 @@ public record StartWait(boolean serving, boolean forEver, long reconnectMillis, 
     boolean takesAll = submission.takesAllSites();
     JobSpec job = submission.job();
     RoundRules rules = job.round();
+    boolean needsValues = submission.takesValues() && SiteValues.hasOpenCategory(job);
     // A site that was older when it left may have been upgraded since.
     List<Facts.Site> doubtful =
         facts.away().stream()
             .filter(
                 site ->
                     takesAll
+                        || needsValues
                         || site.presence() == Facts.Presence.AWAY_SINCE_UPGRADE
                         || !site.canRun(job))
             .toList();

@@ -9,6 +9,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.TaskJobs;
 import io.tributary.common.job.internal.ValidationJob;
+import io.tributary.common.job.internal.keys.SiteValues;
 import io.tributary.common.older.EarlierDefaults;
 import io.tributary.common.older.KnownFallbacks;
 import io.tributary.common.older.StatedTimes;
@@ -58,7 +59,12 @@ record JobIntake(
             .map(stated -> EarlierDefaults.withFallbacks(stated, sent.job()))
             .orElse(sent)
             .mapped(StatedTimes::unmarked);
-    if (given.job().analysis() == null) {
+    if (given.job().data().features() != null && given.job().model().initialWeights() != null) {
+      return ImportedModels.of(home)
+          .startOf(given.job())
+          .map(start -> given.mapped(each -> SiteValues.asIn(start, each)))
+          .orElse(given);
+    } else if (given.job().analysis() == null) {
       return given;
     }
     JobSpec job = AnalysisProgram.inNewestFormat(given.job());
@@ -137,7 +143,16 @@ record JobIntake(
     Submission settled = given.settledAs(row.spec().round()).withRoundsOf(row.spec());
     JobSpec job = settled.job();
     List<JobSpec> fallbacks = settled.fallbacks().stream().map(StatedTimes::unmarked).toList();
-    if (!fallbacks.contains(row.spec())
+    // The sites may have added values or secure aggregation to the job of a table.
+    boolean sameTable =
+        (job.data().features() != null || SiteValues.mayEnter(job))
+            && given.stated().isPresent()
+            && given
+                .stated()
+                .map(keys -> keys.keys().toString())
+                .equals(new StoredFallbacks(home).stated(row).map(keys -> keys.keys().toString()));
+    if (!sameTable
+        && !fallbacks.contains(row.spec())
         && !Arrays.equals(
             row.spec().toJson(), TaskJobs.continuing(row.jobJson().toByteArray(), job).toJson())) {
       throw refused(

@@ -3,6 +3,7 @@ package io.tributary.coordinator.internal.scheduling;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.base.Submission;
 import io.tributary.common.history.PlanNote;
+import io.tributary.common.job.internal.keys.SiteValues;
 import io.tributary.common.program.Trait;
 import io.tributary.coordinator.internal.planning.Answers;
 import io.tributary.coordinator.internal.planning.Facts;
@@ -116,10 +117,9 @@ final class QueuedPlans {
             kept.job(),
             kept.fallbacks(),
             kept.openKeys(),
-            membership.isDeployed() && row.spec().model().base() != null
-                ? stored.stated(row)
-                : Optional.empty());
+            membership.isDeployed() ? stored.stated(row) : Optional.empty());
     if (!(Planner.mayChange(job)
+            || job.takesValues()
             || (membership.isDeployed() && Trait.EXACT_TABLE_MODEL.holdsFor(row.spec())))
         || ledger.head(row.runId()).isPresent()
         || !ledger.answers(row.runId()).isEmpty()) {
@@ -199,7 +199,9 @@ final class QueuedPlans {
                         .toList()),
             job.takesAllSites()
                 ? "to start with all its sites"
-                : "because its defaults depend on the sites' versions");
+                : job.takesValues() && SiteValues.hasOpenCategory(job.job())
+                    ? "to learn the sites' categories"
+                    : "because its defaults depend on the sites' versions");
   }
 
   private void keep(JobRow row, Plan.Outline plan) {

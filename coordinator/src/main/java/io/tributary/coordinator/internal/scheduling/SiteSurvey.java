@@ -146,7 +146,7 @@ final class SiteSurvey {
                   Set.copyOf(plan.outline().answers().sites(Willingness.UNAPPROVED::equals));
               return asksStewards && !unapproved.isEmpty()
                   ? ask(
-                          new Plan.Ask(plan.outline().job(), unapproved),
+                          new Plan.Ask(plan.outline().job(), unapproved, false),
                           /* tentative= */ false,
                           Set.of(),
                           end)
@@ -196,6 +196,7 @@ final class SiteSurvey {
                 CheckRequest.newBuilder()
                     .setId(id)
                     .setTentative(tentative)
+                    .setWantsValues(question.wantsValues())
                     .setJobJson(ByteString.copyFrom(JobStudy.without(job).toJson())))
             .build();
     for (SiteName site : connected.names()) {

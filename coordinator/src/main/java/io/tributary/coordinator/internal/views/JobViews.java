@@ -243,7 +243,9 @@ public final class JobViews {
             row,
             any ->
                 JobMethod.warnings(
-                    stored.stated(row).orElseGet(() -> StatedJob.copyOf(row.spec())), row.spec()));
+                    stored.stated(row).orElseGet(() -> StatedJob.copyOf(row.spec())),
+                    row.spec(),
+                    stored.notes(row)));
     List<JobNote> notes = new ArrayList<>();
     stored.notes(row).stream()
         .filter(note -> note.kind() != PlanNote.Kind.LEFT_OUT) // the job's missing sites say that

@@ -12,6 +12,7 @@ public final class PersonCount {
   private final int leastCell;
   private final Set<Long> named = new HashSet<>();
   private int rows;
+  private boolean enoughInAll;
 
   public PersonCount(int leastCell) {
     this.leastCell = leastCell;
@@ -35,7 +36,13 @@ public final class PersonCount {
 
   public void addAll(PersonCount other) {
     rows += other.rows;
+    enoughInAll |= other.enoughInAll;
     named.addAll(other.named);
+  }
+
+  /** Notes that all sites together have enough persons. */
+  public void hasEnoughInAll() {
+    enoughInAll = true;
   }
 
   public boolean isNew(long person) {
@@ -47,6 +54,9 @@ public final class PersonCount {
   }
 
   public int persons() {
+    if (enoughInAll) {
+      return leastCell;
+    }
     return rows == 0 ? 0 : Math.max(1, Math.min(leastCell, named.size()));
   }
 

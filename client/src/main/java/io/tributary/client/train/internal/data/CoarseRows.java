@@ -5,9 +5,11 @@ import io.tributary.client.data.internal.tables.PersonCount;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.training.table.ScaledRows;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.IntToLongFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -28,10 +30,21 @@ public final class CoarseRows {
   private final int classesLeft;
   private final PersonCount everyone;
   private final int[] kept;
+  private final List<Integer> ownPersons = new ArrayList<>(); // by cell
   private final List<RareCells> columns;
 
   /** Counts the persons of the rows. A least cell of 1 changes none. */
   public CoarseRows(TableConfig model, ScaledRows all, IntToLongFunction persons, int leastCell) {
+    this(model, all, persons, leastCell, List.of());
+  }
+
+  /** The same for a site that knows which cells have enough persons at all sites together. */
+  CoarseRows(
+      TableConfig model,
+      ScaledRows all,
+      IntToLongFunction persons,
+      int leastCell,
+      List<Boolean> enoughInAll) {
     this.model = model;
     this.all = all;
     this.persons = persons;
@@ -47,6 +60,14 @@ public final class CoarseRows {
       labels[i] = (int) row[model.inputs()];
       counts[labels[i]].add(persons.applyAsLong(i));
     }
+    Consumer<PersonCount> pool =
+        cell -> {
+          ownPersons.add(cell.persons());
+          if (!enoughInAll.isEmpty() && enoughInAll.get(ownPersons.size() - 1)) {
+            cell.hasEnoughInAll();
+          }
+        };
+    Stream.of(counts).forEachOrdered(pool);
     for (int label = 0; label < counts.length; label++) {
       smallClasses.set(label, counts[label].isSmall());
     }
@@ -62,7 +83,13 @@ public final class CoarseRows {
         columns.get(f).count(row[f], persons.applyAsLong(kept[i]));
       }
     }
+    columns.stream().flatMap(RareCells::cells).forEachOrdered(pool);
     columns.forEach(RareCells::settle);
+  }
+
+  /** Returns this site's persons in each cell, counted up to the least cell. */
+  long[] counts() {
+    return ownPersons.stream().mapToLong(count -> count).toArray();
   }
 
   /** Returns the rows without those of small classes, and with their rare cells merged. */
@@ -88,27 +115,29 @@ public final class CoarseRows {
             || (!smallClasses.isEmpty() && (classesLeft < 2 || 2 * kept.length < all.count()));
     return tooFew
         ? Optional.of(
-            "exact sums need at least %d training rows%s (policy.least-cell), each of another person, and this site has fewer. A job that needs this site trains its model instead, which is weaker; any other goes on without it"
-                .formatted(leastCell, smallClasses.isEmpty() ? "" : " of a class"))
+            "exact sums need at least %d training rows%s (policy.least-cell), each of another person, and this site has fewer%s"
+                .formatted(
+                    leastCell,
+                    everyone.isSmall() ? "" : " of a class",
+                    everyone.isSmall()
+                        ? ""
+                        : ". From three sites on, it can take part with `privacy: {masked: true, least-cell: "
+                            + leastCell
+                            + "}`"))
         : Optional.empty();
   }
 
   /**
    * Names the columns that change for so many persons that a coordinator may hear it. The label
-   * stands for the rows that are left out.
+   * stands for a class that is left out, of which a refusal would tell as much.
    */
   public List<String> widelyMerged() {
     PersonCount[] changed =
-        PersonCount.forCells(columns.size() + 1, Math.max(leastCell, SiteCheck.LEAST_COUNT));
+        PersonCount.forCells(columns.size(), Math.max(leastCell, SiteCheck.LEAST_COUNT));
     int[] merging =
         IntStream.range(0, columns.size()).filter(f -> columns.get(f).merges()).toArray();
     float[] row = new float[model.inputs() + 1];
-    for (int i = 0, next = 0; i < all.count(); i++) {
-      if (next == kept.length || kept[next] != i) {
-        changed[columns.size()].add(persons.applyAsLong(i));
-        continue;
-      }
-      next++;
+    for (int i : kept) {
       all.source().read(i, row);
       for (int f : merging) {
         if (columns.get(f).merged(row[f]) != row[f]) {
@@ -117,7 +146,7 @@ public final class CoarseRows {
       }
     }
     return IntStream.rangeClosed(0, columns.size())
-        .filter(f -> changed[f].isEnough())
+        .filter(f -> f < columns.size() ? changed[f].isEnough() : !smallClasses.isEmpty())
         .mapToObj(f -> f < columns.size() ? model.features().get(f).name() : model.label().name())
         .toList();
   }

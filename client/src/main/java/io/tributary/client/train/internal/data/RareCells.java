@@ -29,6 +29,9 @@ abstract sealed class RareCells {
   /** Takes the value of one row. */
   abstract void count(float value, long person);
 
+  /** Returns the counts that can be added over sites. */
+  abstract Stream<PersonCount> cells();
+
   /** Decides, once all rows are counted. */
   abstract void settle();
 
@@ -53,6 +56,11 @@ abstract sealed class RareCells {
     @Override
     void count(float value, long person) {
       counts[(int) value].add(person);
+    }
+
+    @Override
+    Stream<PersonCount> cells() {
+      return Stream.of(counts);
     }
 
     @Override
@@ -112,6 +120,11 @@ abstract sealed class RareCells {
             }
           });
       exceptions.values().removeIf(PersonCount::isEnough);
+    }
+
+    @Override
+    Stream<PersonCount> cells() {
+      return Stream.empty();
     }
 
     @Override
@@ -196,9 +209,13 @@ abstract sealed class RareCells {
     }
 
     @Override
+    Stream<PersonCount> cells() {
+      return Stream.concat(Stream.of(below, above, missing), Stream.of(around));
+    }
+
+    @Override
     boolean merges() {
-      return Stream.concat(Stream.of(below, above, missing), Stream.of(around))
-          .anyMatch(PersonCount::isSmall);
+      return cells().anyMatch(PersonCount::isSmall);
     }
 
     @Override

@@ -6,8 +6,10 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.TrainingTask;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.base.TunedDefaults;
+import io.tributary.common.exchange.PooledState;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TableConfig;
+import io.tributary.common.program.Trait;
 import io.tributary.training.Evaluation;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.TrainingProgress;
@@ -21,6 +23,7 @@ import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.TableEngine;
 import io.tributary.training.table.TableSums;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
@@ -181,7 +184,7 @@ public sealed interface Split {
         boolean census,
         int leastCell,
         BiConsumer<Long, Long> progress) {
-      CoarseRows coarse = coarse(leastCell);
+      CoarseRows coarse = coarse(job, leastCell);
       ScaledRows rows = coarse.rows();
       long total = (long) rows.count() + heldOut.count();
       return new TableSums(scaled, job.local().classWeights())
@@ -196,8 +199,17 @@ public sealed interface Split {
     }
 
     /** Returns the training rows as they may enter exact sums, or refuses if too few are left. */
-    public CoarseRows coarse(int leastCell) {
-      CoarseRows coarse = new CoarseRows(scaled, training, persons, leastCell);
+    public CoarseRows coarse(JobSpec job, int leastCell) {
+      // Only the exchanges show what is small in the totals.
+      CoarseRows coarse =
+          new CoarseRows(
+              scaled,
+              training,
+              persons,
+              leastCell,
+              Trait.POOLED_CELLS.holdsFor(job)
+                  ? Collections.nCopies(PooledState.cells(job), true)
+                  : List.of());
       Optional<String> refusal = coarse.refusal();
       if (refusal.isPresent()) {
         throw new TaskRefusedException(refusal.get(), Outlook.TOO_FEW_ROWS.cause(null));

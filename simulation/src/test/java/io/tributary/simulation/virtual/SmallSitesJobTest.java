@@ -1,0 +1,233 @@
+package io.tributary.simulation.virtual;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import io.tributary.client.SitePolicy;
+import io.tributary.client.data.DataSource;
+import io.tributary.client.data.SiteData;
+import io.tributary.client.train.LocalTrainer;
+import io.tributary.client.train.ModelTrainer;
+import io.tributary.common.base.Submission;
+import io.tributary.common.history.Histories;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.older.KnownFallbacks;
+import io.tributary.common.wire.v1.Envelope;
+import io.tributary.common.wire.v1.JobStage;
+import io.tributary.coordinator.CoordinatorCore;
+import io.tributary.coordinator.internal.planning.PlanView;
+import io.tributary.coordinator.internal.scheduling.Sites;
+import io.tributary.coordinator.ledger.JobState;
+import io.tributary.training.jobs.JobFiles;
+import io.tributary.training.table.TableEngine;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.platform.commons.support.ReflectionSupport;
+
+/** The claims of docs/design/small-sites.md, at sites of which none has ten cases. */
+@Tag("slow")
+@Timeout(300)
+class SmallSitesJobTest extends Consortium {
+  private final Map<String, Integer> cases =
+      new HashMap<>(Map.of("a", 9, "b", 9, "c", 9, "d", 0, "e", 9));
+  private int rows = 150;
+
+  @BeforeEach
+  void serveDefaultSites() {
+    deployed = true;
+    policyOfD = SitePolicy.DEFAULT;
+  }
+
+  /**
+   * Most cases are in the ward icu, which only the totals show. One ward has one row at each site.
+   */
+  @Override
+  LocalTrainer trainer(String site) {
+    StringBuilder text = new StringBuilder("x,ward,y\n");
+    for (int i = 0; i < rows; i++) {
+      String ward =
+          i == 0
+              ? "rare"
+              : i < 7 ? "icu" : !site.equals("b") || i < 120 ? "main" : i < 129 ? "secret" : "Eye";
+      text.append(
+          "%d.%d,%s,%s\n"
+              .formatted(i * 37 % 100, site.charAt(0) + i, ward, i < cases.get(site) ? "y" : "n"));
+    }
+    try {
+      return new ModelTrainer(
+              SiteData.read(
+                  DataSource.of(
+                      Files.writeString(directory.resolve(site + ".csv"), text).toString()),
+                  null))
+          .acceptingOneClass(false);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private JobSpec job(String name, String model, String keys) {
+    return JobFiles.fromYaml(
+        """
+        {name: %s, model: {preset: logistic-regression, %s}, data: {label: {name: y, classes: [n, y]},
+         features: [{name: x, knots: [0, 100]}, {name: ward, values: [main, icu, rare, other], unseen: other}]}, %s}
+        """
+            .formatted(name, model, keys),
+        directory,
+        "the job");
+  }
+
+  private void run(String name, String model, int sites) {
+    submit(job(name, model, ""), sites);
+    completes(name);
+  }
+
+  private double risk(String job, int ward) {
+    try (TableEngine table =
+        new TableEngine(
+            model(job).description().table(), model(job).weights(model(job).description()))) {
+      return table.predict(new float[] {50, (float) ward})[1];
+    }
+  }
+
+  private PlanView plan(int sites, String keys) {
+    startCoordinator();
+    SITES.subList(0, sites).forEach(this::start);
+    var plan =
+        ((Sites)
+                ReflectionSupport.invokeMethod(
+                    ReflectionSupport.findMethod(CoordinatorCore.class, "sites").orElseThrow(),
+                    core))
+            .plan(KnownFallbacks.of(job("job", "", keys)), false);
+    until(plan::isDone);
+    return plan.join();
+  }
+
+  @Test
+  void allSitesTakePartWithHiddenCellsAndCanRepeatAndContinue() {
+    run("job", "", 4);
+    assertThat(trainedBy("job")).containsExactly("a", "b", "c", "d");
+    assertThat(risk("job", 1)).isGreaterThan(10 * risk("job", 0));
+    assertThat(risk("job", 2))
+        .as("a value of four persons is like one of none")
+        .isCloseTo(risk("job", 3), within(1e-4));
+    assertThat(said)
+        .filteredOn(Envelope::hasEvaluationReport)
+        .map(Envelope::getEvaluationReport)
+        .isNotEmpty()
+        .allSatisfy(
+            report -> {
+              assertThat(report.getAnswerCountsList()).isEmpty();
+              assertThat(report.getLossTotal() / report.getExampleCount())
+                  .isCloseTo(Math.log(2), within(1e-6));
+            });
+    assertThat(
+            Histories.of(model("job"))
+                .lastJob()
+                .orElseThrow()
+                .evaluation()
+                .scores()
+                .get("accuracy"))
+        .isGreaterThan(0.9);
+    assertThat(row().spec().data().features().get(1).values()).endsWith("other", "Eye");
+    assertThat(said.toString()).doesNotContain("secret");
+
+    String digest = model("job").description().digest();
+    run("again", "", 4);
+    assertThat(model("again").description().digest()).isEqualTo(digest);
+
+    rows = 200;
+    SITES.subList(0, 4).forEach(this::start);
+    said.clear();
+    run("next", "initial-weights: '" + digest + "'", 4);
+    assertThat(trainedBy("next")).hasSize(4);
+    assertThat(risk("next", 1)).isGreaterThan(10 * risk("next", 0));
+    assertThat(said).allMatch(message -> message.getEvaluationReport().getLossTotal() == 0);
+  }
+
+  @Test
+  void aSolveBeginsAnewOnOtherRowsWhenASiteIsLostAndOutlastsARestart() {
+    Set<Long> seeds = new HashSet<>();
+    passes =
+        (site, message) -> {
+          if (message.getTaskOffer().getStage().getKind() == JobStage.Kind.KIND_CENSUS) {
+            seeds.add(message.getTaskOffer().getStage().getSampleSeed());
+          }
+          return true;
+        };
+    submit(job("job", "", ""), 4);
+    until(() -> ledger.models(row().runId()).size() > 6);
+    leave("d");
+    until(() -> seeds.size() == 2);
+    startCoordinator();
+    completes("job");
+    assertThat(trainedBy("job")).containsExactly("a", "b", "c");
+    assertThat(risk("job", 1)).isGreaterThan(10 * risk("job", 0));
+  }
+
+  @Test
+  void tooFewCasesInAllFailBeforeAnySumOfTheirRows() {
+    cases.replaceAll((site, count) -> 2);
+    submit(job("job", "", ""), 3);
+    until(() -> row().state().isEnded());
+    assertThat(row().reason()).startsWith("even all sites together have fewer than 10");
+    assertThat(ledger.models(row().runId())).hasSize(3);
+  }
+
+  @Test
+  void theStrictestLeastCellHoldsForTheTotals() {
+    policyOfD = SitePolicy.builder().leastCell(15).build();
+    submit(job("job", "", ""), 4);
+    until(() -> row().state() != JobState.QUEUED);
+    assertThat(row().spec().privacy().leastCell()).isEqualTo(15);
+    assertThat(plan(4, "privacy: {masked: true, least-cell: 10}").checks().get("d").refusal())
+        .contains("policy.least-cell is 15");
+  }
+
+  @Test
+  void aSiteThatCountsItsOwnCellsIsNotDroppedWithoutTheLeadsChoice() {
+    cases.put("d", 50);
+    policyOfD = SitePolicy.builder().pooledCells(false).build();
+    PlanView plan = plan(4, "");
+    assertThat(plan.costs())
+        .singleElement()
+        .asString()
+        .contains("d: this site counts its own cells");
+    assertThat(plan.alternatives().get(0).keys())
+        .isEqualTo("privacy: {masked: true, least-cell: 10}");
+  }
+
+  @Test
+  void twoSitesAreToldWhatIsLostAndOfferedNoise() {
+    PlanView plan = plan(2, "");
+    assertThat(plan.costs())
+        .singleElement()
+        .asString()
+        .contains("three sites", "much less accurate");
+    assertThat(plan.alternatives())
+        .map(PlanView.Alternative::action)
+        .containsExactly("Add noise, with epsilon 3");
+    submit(
+        Submission.read(plan.alternatives().get(0).body().getBytes(StandardCharsets.UTF_8), "it")
+            .job(),
+        2);
+    completes("job");
+    assertThat(trainedBy("job")).containsExactly("a", "b");
+  }
+
+  @Test
+  void aPrivateOrPinnedJobLearnsNoNameOfAValue() {
+    plan(3, "privacy: {protect: record, epsilon: 3, delta: 1.0e-6}");
+    assertThat(plan(3, "defaults: 0.3.0").method()).isEqualTo("trained");
+    assertThat(said.toString()).doesNotContain("Eye");
+  }
+}
