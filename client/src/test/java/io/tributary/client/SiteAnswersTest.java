@@ -48,7 +48,8 @@ final class SiteAnswersTest extends AskedSite {
 
   @Test
   void whatRecordsHoldIsNoReasonUnderDpSgdAndIsNotToldWithoutTheSteward() throws Exception {
-    Files.writeString(directory.resolve("t.csv"), "1.5,rare\n", StandardOpenOption.APPEND);
+    Files.writeString(
+        directory.resolve("t.csv"), "1.5,rare\n".repeat(10), StandardOpenOption.APPEND);
     start("data: t.csv\ndatasets: {guarded: {path: t.csv, policy: {approval: steward}}}");
     assertThat(ask(job("plain", ""))).contains("REFUSES", "does not know in kind");
     assertThat(ask(job("probe", "dataset: guarded")))

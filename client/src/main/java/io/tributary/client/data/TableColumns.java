@@ -12,7 +12,8 @@ import java.util.function.ObjIntConsumer;
 import java.util.stream.IntStream;
 
 /**
- * The columns of a site's table that an analysis reads, with all digits and all rows. Immutable.
+ * The columns of a site's table that an analysis reads, with all digits. It has all rows, but for
+ * those of a rare class that a job of trees lacks. Immutable.
  */
 public final class TableColumns {
   private final Table exact;
@@ -28,12 +29,12 @@ public final class TableColumns {
           "an analysis reads a table, but " + table.source().path() + " holds images", null);
     }
     exact = table.exact();
-    rows = some == null ? IntStream.range(0, exact.rows()).toArray() : some;
+    int[] all = some == null ? IntStream.range(0, exact.rows()).toArray() : some;
     onlyPresent = rules.columnNames().size() - rules.variables().size();
     reading =
         new TableReading(
             exact,
-            rows,
+            all,
             rules.columnNames().stream()
                 .skip(rules.variables().size())
                 .map(name -> AnalysisRules.Variable.named(name).feature())
@@ -41,6 +42,8 @@ public final class TableColumns {
             rules.variables().stream().map(AnalysisRules.Variable::feature).toList(),
             isLabel(exact, rules.outcome()),
             rules.trees() != null);
+    // As missing outcomes, these few rows would be counted in what the site sends.
+    rows = reading.withoutRareClasses(all);
     repeatsPersons =
         exact.source().person() != null
             && IntStream.range(0, exact.rows())
@@ -157,8 +160,7 @@ public final class TableColumns {
     for (double[] column : columns.subList(0, onlyPresent)) {
       Arrays.setAll(column, row -> Double.isNaN(column[row]) ? Double.NaN : 0);
     }
-    double[] last = columns.get(columns.size() - 1); // trees leave out a rare class that they lack
-    Arrays.setAll(last, row -> Double.isInfinite(last[row]) ? Double.NaN : last[row]);
+
     Collections.rotate(columns, -onlyPresent);
     return columns;
   }

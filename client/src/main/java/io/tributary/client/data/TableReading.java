@@ -218,6 +218,15 @@ public final class TableReading {
     return List.of(columns);
   }
 
+  int[] withoutRareClasses(int[] rows) {
+    int label = fields.length - 1;
+    return predicts && findings[label].hasOnlyRareUnknownClasses()
+        ? IntStream.of(rows)
+            .filter(row -> !Float.isInfinite(fields[label].value(table.cells(row))))
+            .toArray()
+        : rows;
+  }
+
   private void convert(int[] cells, float[] into) {
     for (int f = 0; f < fields.length; f++) {
       float value = fields[f].value(cells);

@@ -49,11 +49,12 @@ final class AnalysisTableCheck {
     if (columns.check().refusal() != null) {
       return; // no cell is at fault, and the sites say what is
     }
+    int[] kept = columns.data().rows().toArray();
     SiteRows rows = new SiteRows(rules, columns.values());
     requirePossible(
         Analyses.of(AnalysisProgram.plan(job)),
         rows,
-        row -> table.file(dealt[row]) + " line " + table.line(dealt[row]));
+        row -> table.file(kept[row]) + " line " + table.line(kept[row]));
     int dropped = rows.count() - rows.withValuesIn(SiteRows.required(rules)).cardinality();
     if (rules.complete() == null
         && rules.trees() == null

@@ -36,6 +36,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -199,9 +200,17 @@ public record TableRows(Table table, String siteColumn, ProgramFile network, Net
     }
     int last = job.analysis().variables().size() - 1;
     double[] values = read.values().get(last);
+    int[] kept = read.data().rows().toArray();
     boolean numeric =
         job.analysis().variables().get(last).values() == null && job.data().classNames() == null;
-    return LabelClass.ofColumn(rows, row -> (float) values[row], numeric, label);
+    return LabelClass.ofColumn(
+        rows,
+        row -> {
+          int at = Arrays.binarySearch(kept, row);
+          return at < 0 ? Float.NaN : (float) values[at];
+        },
+        numeric,
+        label);
   }
 
   private List<LabelClass> classesOfExternalModel(JobSpec job, IntStream rows) {

@@ -116,7 +116,8 @@ public final class ColumnFindings {
     return isMisread() ? numbers : hasOnlyRareUnknownClasses() ? 0 : unknown - unseenCells();
   }
 
-  private boolean hasOnlyRareUnknownClasses() {
+  /** Whether it has classes that the job lacks, and their few rows are simply left out. */
+  public boolean hasOnlyRareUnknownClasses() {
     return !unknownClasses.isEmpty()
         && unknownClasses.size() < MAX_COUNTED_VALUES
         && unknown < numbers

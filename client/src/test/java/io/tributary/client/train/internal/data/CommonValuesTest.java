@@ -79,7 +79,7 @@ class CommonValuesTest {
     TableExamples examples = site.examples(LINEAR, false, problem -> {});
     TableColumns columns = site.columns(TREES.analysis());
     assertThat(examples.check()).isEqualTo(columns.check()).isEqualTo(new SiteCheck(91L, null));
-    assertThat(columns.values().get(1)[0]).isNaN();
+    assertThat(columns.values().get(1)).hasSize(91);
     assertThat(examples.reading().problems().toString()).contains("line 2", "lost", "left out: 9");
     assertThatThrownBy(() -> examples.reading().answerable(problem -> {}))
         .hasMessageContaining("lost");
