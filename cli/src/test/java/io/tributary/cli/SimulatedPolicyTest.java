@@ -127,6 +127,16 @@ class SimulatedPolicyTest {
   }
 
   @Test
+  void aSiteOfTwelveRowsTakesPartIfEveryCategoryTakesUnseenValues() throws IOException {
+    writeSite("west", 12, 6);
+    files.write(
+        "job.yaml",
+        JOB.replace("privacy: {masked: false}", "")
+            .replaceAll("(values: .*)]", "$1, other], unseen: other"));
+    assertThat(contributors("")).isEqualTo(3);
+  }
+
+  @Test
   void aPrivateRunKeepsTheDefaultsThatItBeganWith() throws IOException {
     String job = JOB.replace("masked: false", "protect: record, epsilon: 8, delta: 1.0e-5");
     files.write("job.yaml", job + "defaults: 0.3.0");

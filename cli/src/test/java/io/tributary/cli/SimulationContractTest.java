@@ -67,6 +67,8 @@ class SimulationContractTest extends ExampleFederation {
           TABLE         | --analysis table-one
           RARE_VALUES   | --label sick
           RARE_CLASS    | --label sick
+          RARE_VALUES   | --label sick --from ~sites/east.csv
+          RARE_VALUES   | --label sick --from ~sites/east.csv --analysis trees --sites 3 --set analysis.trees.count=1
           DIALECTS      | --label sick
           EXTRA_COLUMN  | --label sick --from ~sites/north.csv
           TABLE_FORMATS | --label sick --from ~sites/north.csv --analysis logistic --sites 3

@@ -131,9 +131,15 @@ public record AnalysisProgram(JobSpec job) implements RoundProgram {
       keys.put("learning-rate", Math.min(trees.learningRate(), TreeRules.DEFAULT.learningRate()));
       trees = Kinds.create(TreeRules.class, keys);
     }
+    // Without unseen, other sites would refuse a column that is constant at the drafter's.
+    List<AnalysisRules.Variable> varied =
+        rules.covariates().stream()
+            .filter(each -> each.unseen() == null || each.values().size() > 2)
+            .toList();
     return Kinds.with(
         Kinds.with(rules, "trees", trees),
         "covariates",
-        rules.covariates().stream().map(each -> Kinds.with(each, "unseen", null)).toList());
+        (varied.isEmpty() ? rules.covariates() : varied)
+            .stream().map(each -> Kinds.with(each, "unseen", null)).toList());
   }
 }

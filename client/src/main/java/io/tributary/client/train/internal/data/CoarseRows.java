@@ -54,6 +54,12 @@ public final class CoarseRows {
     List<String> classes = model.label().classes();
     everyone = new PersonCount(leastCell);
     IntStream.range(0, all.count()).mapToLong(persons).forEach(everyone::add);
+    // Such columns have a cell of the totals for every row, however few rows this site has.
+    if (!enoughInAll.isEmpty()
+        && model.features().stream()
+            .allMatch(each -> each.knots() != null || each.unseen() != null)) {
+      everyone.hasEnoughInAll();
+    }
     PersonCount[] counts = PersonCount.forCells(classes == null ? 0 : classes.size(), leastCell);
     for (int i = 0; classes != null && leastCell > 1 && i < labels.length; i++) {
       all.source().read(i, row);

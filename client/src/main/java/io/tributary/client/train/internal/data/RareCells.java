@@ -70,7 +70,7 @@ abstract sealed class RareCells {
           .filter(value -> value == unseen || counts[value].isSmall())
           .forEach(value -> together.addAll(counts[value]));
       target =
-          unseen >= 0 && together.isEnough()
+          unseen >= 0 && (together.isEnough() || Stream.of(counts).noneMatch(PersonCount::isEnough))
               ? unseen
               : IntStream.range(0, counts.length)
                   .boxed()
