@@ -87,6 +87,9 @@ data.label.classes:
 data.label.deviation:
   model: {preset: mlp}
   data: {features: [{name: x, range: [0, 9]}], label: {name: y, mean: 8, deviation: 4}}
+data.label.link:
+  model: {preset: mlp}
+  data: {features: [{name: x, range: [0, 9]}], label: {name: y, range: [0, 60], link: log}}
 data.label.mean:
   model: {preset: mlp}
   data: {features: [{name: x, range: [0, 9]}], label: {name: y, mean: 8, deviation: 4}}

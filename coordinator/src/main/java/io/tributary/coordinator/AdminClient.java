@@ -199,6 +199,14 @@ public final class AdminClient implements JobReader {
         }
         return answer;
       } catch (UserErrorException e) {
+        if (OlderTables.hasLink(sent)
+            && e.getMessage().matches("(?s).*(unknown key |local\\.head).*")) {
+          Submission older = OlderTables.withoutLink(submission).orElseThrow(() -> e);
+          LoggerFactory.getLogger(AdminClient.class)
+              .warn(
+                  "The job runs without data.label.link, and may predict below zero, because the coordinator is of an older release.");
+          return offer(path, older);
+        }
         if (Exchanges.noisyVersion(sent) == NoisyVersion.SECOND
             && e.getMessage().matches("(?s).*(unknown key |local\\.head).*")) {
           List<JobSpec> older =

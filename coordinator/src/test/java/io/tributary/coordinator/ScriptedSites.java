@@ -141,6 +141,7 @@ final class ScriptedSites {
     List<String> capabilities = new ArrayList<>(Caller.KNOWN);
     if (manner == Manner.OLDER || manner == Manner.OLDEST) {
       capabilities.remove(Caller.NOISY_HEADS_2);
+      capabilities.remove(Caller.TABLES_3);
     }
     if (manner == Manner.OLDEST) {
       capabilities.removeAll(

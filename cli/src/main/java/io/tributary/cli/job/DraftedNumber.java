@@ -2,10 +2,13 @@ package io.tributary.cli.job;
 
 import io.tributary.common.config.Word;
 import io.tributary.common.model.Feature;
+import io.tributary.common.model.Label;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.IntToDoubleFunction;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
@@ -23,6 +26,9 @@ final class DraftedNumber {
   /** The rows beyond an outer knot, unless they are over a twentieth of all. */
   private static final double ROWS_A_TAIL = 20;
 
+  /** A label that is more skewed gets a logarithmic link. */
+  private static final double MAX_SKEWNESS = 1;
+
   private final Persons persons;
   private final double[] byRow;
   private final double[] sorted;
@@ -31,7 +37,7 @@ final class DraftedNumber {
     persons = column.persons();
     byRow = DoubleStream.of(column.amountsByRow()).map(DraftedNumber::bounded).toArray();
     double[] lows = persons.smallest(byRow);
-    double[] negatedHighs = persons.smallest(DoubleStream.of(byRow).map(x -> -x).toArray());
+    double[] negatedHighs = persons.smallest(negated(byRow));
     if (lows.length < persons.min()) {
       sorted = new double[] {0};
       return;
@@ -142,7 +148,7 @@ final class DraftedNumber {
   }
 
   /**
-   * Returns the keys that scale a label. Noise and learning rates are made for a deviation of 1,
+   * Returns a label's scaling and link. Noise and learning rates are made for a deviation of 1,
    * which the extremes of a skewed label would not give.
    */
   String label() {
@@ -152,12 +158,45 @@ final class DraftedNumber {
     double mean = DoubleStream.of(bulk).average().orElseThrow();
     double deviation =
         Math.sqrt(DoubleStream.of(bulk).map(x -> (x - mean) * (x - mean)).average().orElseThrow());
-    return deviation < 2 / Feature.MAX_NUMBER
-        ? ""
-        : ", mean: %s, deviation: %s"
-            .formatted(
-                Word.of(roundest(mean, deviation / 10)),
-                Word.of(roundest(deviation, deviation / 10)));
+    Optional<Label.Link> link = link();
+    // A logarithm needs a mean that is not rounded to 0.
+    double size = link.equals(Optional.of(Label.Link.LOG)) ? Math.min(mean, deviation) : deviation;
+    String scaling =
+        size < 2 / Feature.MAX_NUMBER
+            ? ""
+            : ", mean: %s, deviation: %s"
+                .formatted(
+                    Word.of(roundest(mean, size / 10)),
+                    Word.of(roundest(deviation, deviation / 10)));
+    return scaling + link.map(kind -> ", link: " + kind).orElse("");
+  }
+
+  /**
+   * Returns the link of a label that at most a few persons have below zero. Each person counts once
+   * towards its skewness. In a small table it would rest on too few, so that gets none.
+   */
+  Optional<Label.Link> link() {
+    double[] lows = persons.smallest(byRow);
+    if (persons.min() < Persons.MIN_SHARING
+        || lows.length < 3 * Persons.MIN_SHARING
+        || quantile(0) < 0) {
+      return Optional.empty();
+    }
+    boolean skewed = isSkewed(lows) || isSkewed(negated(persons.smallest(negated(byRow))));
+    return Optional.of(skewed ? Label.Link.LOG : Label.Link.NON_NEGATIVE);
+  }
+
+  private boolean isSkewed(double[] numbers) {
+    double[] bulk = limited(numbers);
+    double mean = DoubleStream.of(bulk).average().orElseThrow();
+    IntToDoubleFunction moment =
+        power -> DoubleStream.of(bulk).map(x -> Math.pow(x - mean, power)).sum() / bulk.length;
+    return !isConstant()
+        && moment.applyAsDouble(3) > MAX_SKEWNESS * Math.pow(moment.applyAsDouble(2), 1.5);
+  }
+
+  private static double[] negated(double[] numbers) {
+    return DoubleStream.of(numbers).map(x -> -x).toArray();
   }
 
   private double quantile(double share) {

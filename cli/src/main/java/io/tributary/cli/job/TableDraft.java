@@ -6,12 +6,14 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
 import io.tributary.common.model.Feature;
+import io.tributary.common.model.Label;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.DoubleStream;
 
 /**
  * Chooses the label's kind and the features of a table, with a comment on each column that is left
@@ -100,8 +102,20 @@ final class TableDraft {
     columns.missingCodes(label).ifPresent(lines::add);
     if (!predictsNumber()) {
       columns.tellRare(label, label.rare(label.values()), JobDraft.RARE_CLASSES);
+    } else {
+      new DraftedNumber(label).link().map(this::explained).ifPresent(lines::add);
     }
     return lines;
+  }
+
+  private String explained(Label.Link link) {
+    if (DoubleStream.of(label.amountsByRow()).anyMatch(number -> number < 0)) {
+      columns.tell(
+          label.name()
+              + " is negative for only a few persons, so the model will never predict below zero: if that is wrong, take out the label's link");
+    }
+    return "# The label's link keeps predictions from being negative"
+        + (link == Label.Link.LOG ? ", and makes the columns' effects multiply." : ".");
   }
 
   private List<String> lines(ColumnProfile column, LabelLeakage leakage) {

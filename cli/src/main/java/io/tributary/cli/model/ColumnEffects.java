@@ -1,10 +1,12 @@
 package io.tributary.cli.model;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.Word;
 import io.tributary.common.head.LastLayer;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.TableConfig;
+import io.tributary.common.model.internal.table.LogLink;
 import io.tributary.common.model.internal.table.Pieces;
 import io.tributary.common.model.internal.table.TableInputs;
 import java.io.PrintWriter;
@@ -15,6 +17,7 @@ import java.util.Comparator;
 import java.util.DoubleSummaryStatistics;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.function.DoubleUnaryOperator;
 import java.util.stream.Collectors;
@@ -42,18 +45,23 @@ final class ColumnEffects {
     }
   }
 
-  /** What one value of a column adds. */
-  record Point(String value, double adds) {}
+  /** What one value of a column adds. If it adds to a logarithm, that is also given as a factor. */
+  record Point(
+      String value,
+      double adds,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Double factor) {}
 
   private final TableConfig model;
   private final TableInputs inputs;
   private final float[] weights;
+  private final @Nullable LogLink log;
   private final List<List<Effect>> byColumn;
 
   ColumnEffects(TableConfig model, float[] weights) {
     this.model = model;
     this.inputs = new TableInputs(model);
     this.weights = weights;
+    this.log = LogLink.of(model.label());
     this.byColumn =
         IntStream.range(0, model.features().size())
             .mapToObj(f -> IntStream.range(0, model.outputs()).mapToObj(o -> effect(f, o)).toList())
@@ -90,13 +98,16 @@ final class ColumnEffects {
       reference = adds.applyAsDouble(scaled.applyAsDouble(feature.middle()));
     }
     List<Point> points = new ArrayList<>();
-    places.forEach(
-        (name, value) -> points.add(new Point(name, adds.applyAsDouble(value) - reference)));
+    places.forEach((name, value) -> points.add(point(name, adds.applyAsDouble(value) - reference)));
     List<String> classes = model.label().classes();
     return new Effect(
         feature.name(),
         classes == null ? null : classes.get(classes.size() - model.outputs() + output),
         points);
+  }
+
+  private Point point(String value, double adds) {
+    return new Point(value, adds, log == null ? null : Math.exp(adds));
   }
 
   private static List<Double> shownNumbers(Feature feature) {
@@ -120,14 +131,15 @@ final class ColumnEffects {
         sum += share * vector[i] * weights[i * outputs + other];
       }
     }
-    return sum * model.label().column().spread();
+    return sum * (log == null ? model.label().column().spread() : log.rate());
   }
 
   /** Prints a line for each column, the strongest first. */
   void print(PrintWriter out) {
     List<String> classes = model.label().classes();
     out.printf(
-        "What each column adds to %s, against the middle of a number or the mean over a category's values:%n",
+        "%s %s, against the middle of a number or the mean over a category's values:%n",
+        log == null ? "What each column adds to" : "By what factor each column multiplies",
         OneLine.of(
             classes == null
                 ? model.label().name()
@@ -176,6 +188,9 @@ final class ColumnEffects {
     return points.stream()
         .map(
             point -> {
+              if (point.factor() != null) {
+                return String.format(Locale.ROOT, "%s: x%.3g", point.value(), point.factor());
+              }
               BigDecimal rounded =
                   BigDecimal.valueOf(Math.round(point.adds() / unit))
                       .multiply(new BigDecimal(unit, new MathContext(1)));

@@ -24,6 +24,9 @@ public final class ClippedSums {
   static final double ROOT_OF_ERROR = 0.2;
   private static final double MAX_ERROR = 4;
 
+  /** With a link, {@link NoisyQuery#BIAS} sums the predictions times this, for their curvature. */
+  static final double PREDICTION = 0.5;
+
   /** Most classes get far less of a record than the noise adds, and skipping them saves time. */
   private static final double NEGLIGIBLE = 1e-5;
 
@@ -222,7 +225,10 @@ public final class ClippedSums {
     double[] values = Arrays.copyOf(residuals(logits(vector), targets), 2 * targets.length);
     for (int i = 0; i < targets.length; i++) {
       double answer = values[i] + targets[i];
-      values[targets.length + i] = curvatureFactor(shape) * answer * (1 - answer);
+      values[targets.length + i] =
+          shape.link() != null
+              ? PREDICTION * answer
+              : curvatureFactor(shape) * answer * (1 - answer);
     }
     return values;
   }

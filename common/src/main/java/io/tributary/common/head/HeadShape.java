@@ -1,12 +1,17 @@
 package io.tributary.common.head;
 
+import io.tributary.common.model.internal.table.LogLink;
+import org.jspecify.annotations.Nullable;
+
 /**
  * A linear head. Its coefficients are one row for each output: the weights, and then the bias.
  *
  * @param width of the vectors that it reads
  * @param hasBias false for a decoder's classifier, whose biases stay zero
+ * @param link of a number; null for none
  */
-public record HeadShape(Loss loss, int width, int outputs, boolean hasBias) {
+public record HeadShape(
+    Loss loss, int width, int outputs, boolean hasBias, @Nullable LogLink link) {
   /** A larger head does not fit a coordinator's default heap, and is solved block by block. */
   public static final int MAX_HELD = 300_000;
 
@@ -18,8 +23,12 @@ public record HeadShape(Loss loss, int width, int outputs, boolean hasBias) {
     SOFTMAX,
     /** Any number of labels. */
     LOGISTIC,
-    /** A number. The loss is half the squared error. */
+    /** A number. The loss is half the squared error, or that of its link. */
     SQUARED
+  }
+
+  public HeadShape(Loss loss, int width, int outputs, boolean hasBias) {
+    this(loss, width, outputs, hasBias, null);
   }
 
   public int size() {
@@ -64,6 +73,16 @@ public record HeadShape(Loss loss, int width, int outputs, boolean hasBias) {
     return firstOf(block + 1) - firstOf(block);
   }
 
+  /** Returns the second derivative of the loss by a logit, given its prediction. */
+  double curvature(double answer) {
+    return link != null ? link.curvature(answer) : loss == Loss.SQUARED ? 1 : answer * (1 - answer);
+  }
+
+  /** Returns the logit that predicts a number. See {@link LogLink#output}. */
+  double logitOf(double number, double minFactor) {
+    return link == null ? number : link.output(number, minFactor);
+  }
+
   /** Turns logits into predictions in place, and returns their loss. */
   double predict(double[] logits, float[] targets) {
     double normalizer = loss == HeadShape.Loss.SOFTMAX ? logSumExp(logits) : 0;
@@ -79,7 +98,13 @@ public record HeadShape(Loss loss, int width, int outputs, boolean hasBias) {
           sum += logSumExp(0, logit) - targets[i] * logit;
           logits[i] = 1 / (1 + StrictMath.exp(-logit));
         }
-        case SQUARED -> sum += (logit - targets[i]) * (logit - targets[i]) / 2;
+        case SQUARED -> {
+          sum +=
+              link == null
+                  ? (logit - targets[i]) * (logit - targets[i]) / 2
+                  : link.loss(logit, targets[i]);
+          logits[i] = link == null ? logit : link.answer(logit);
+        }
       }
     }
     return sum;

@@ -272,7 +272,7 @@ public final class HeadSolver {
                   switch (shape.loss()) {
                     case SOFTMAX -> StrictMath.log(sum + 0.5);
                     case LOGISTIC -> StrictMath.log((sum + 0.5) / (records - sum + 0.5));
-                    case SQUARED -> sum / records;
+                    case SQUARED -> shape.logitOf(sum / records, 1e-6);
                   };
           return row;
         });

@@ -126,10 +126,10 @@ public final class HeadSums {
     loss += weight * shape.predict(answers, targets);
     for (int output = 0; output < answers.length; output++) {
       double answer = answers[output];
-      double curvature = shape.loss() == HeadShape.Loss.SQUARED ? 1 : answer * (1 - answer);
+      double curvature = shape.curvature(answer);
       if (shape.isLarge()) {
         byOutput[output] += weight * curvature;
-      } else if (curvature > NEGLIGIBLE) {
+      } else if (curvature > NEGLIGIBLE || shape.link() != null) {
         Dense.add(rows[answers.length + output], weight * curvature, extended);
       }
       Dense.add(rowOf(output), weight * (answer - targets[output]), extended);

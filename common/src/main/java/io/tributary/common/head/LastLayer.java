@@ -5,6 +5,7 @@ import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.model.internal.table.LogLink;
 import io.tributary.common.store.FloatFile;
 import io.tributary.common.tensor.Initializer;
 import io.tributary.common.tensor.Layout;
@@ -58,7 +59,8 @@ public final class LastLayer {
             classes == null ? HeadShape.Loss.SQUARED : HeadShape.Loss.SOFTMAX,
             weight.size() / model.outputs(),
             classes == null ? 1 : classes.size(),
-            true);
+            true,
+            LogLink.of(model.label()));
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.tributary.common.head;
 
+import io.tributary.common.model.internal.table.LogLink;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -40,6 +41,9 @@ public final class NoisyHeadSolver {
   private static final double MEDIAN_GAP = 0.2;
 
   private static final double MAX_SHIFT = 1.5;
+
+  /** With a link, a noisy mean counts as at least this multiple of the expected one. */
+  private static final double MIN_FACTOR = 0.25;
 
   private final HeadShape shape;
   private final boolean tags;
@@ -108,7 +112,7 @@ public final class NoisyHeadSolver {
   }
 
   public Standardization standardization() {
-    return settings.standardization(centre, scale);
+    return settings.standardization(centre, scale, query);
   }
 
   /** Takes the total for the offered head, and returns the next head. */
@@ -131,7 +135,14 @@ public final class NoisyHeadSolver {
       }
       case SPREAD -> settings.fitToSpread(sums);
       case GRADIENT, UNBIASED_GRADIENT -> standardization().add(head, step(sums, -calibrated));
-      case BIAS -> correctBiases(head, sums);
+      case BIAS -> {
+        if (shape.link() == null) {
+          correctBiases(head, sums);
+        } else {
+          correctMean(head, sums, shape.link());
+          following = afterStart();
+        }
+      }
     }
     query = calibrated >= 0 && done < exchanges ? calibration.get(calibrated) : following;
     return head;
@@ -235,6 +246,8 @@ public final class NoisyHeadSolver {
     }
     if (!continues) {
       start(head);
+    } else if (shape.link() != null) {
+      return NoisyQuery.BIAS; // scaling would take a higher mean for stronger effects
     } else if (shape.loss() != HeadShape.Loss.SQUARED) {
       startAddedClasses(head);
     }
@@ -264,7 +277,7 @@ public final class NoisyHeadSolver {
           switch (shape.loss()) {
             case SOFTMAX -> StrictMath.log(mean * means.length);
             case LOGISTIC -> StrictMath.log(mean / (1 - mean));
-            case SQUARED -> mean;
+            case SQUARED -> shape.logitOf(mean, MIN_FACTOR);
           });
     }
   }
@@ -327,5 +340,25 @@ public final class NoisyHeadSolver {
                     MAX_SHIFT));
       }
     }
+  }
+
+  /** Multiplies all predictions by the mean target over their own mean, shrunk by the noise. */
+  private void correctMean(float[] head, NoisyHeadSums sums, LogLink link) {
+    double perRecord = settings.clippingNorm(NoisyQuery.BIAS) / sums.records();
+    double noise = perRecord * Math.sqrt(sums.variance());
+    double predicted =
+        Math.max(
+            2 * noise / ClippedSums.PREDICTION,
+            link.level() + perRecord * sums.values[1] / ClippedSums.PREDICTION);
+    double excess = perRecord * sums.values[0];
+    double expected =
+        Math.max(
+            Math.pow(MEDIAN_GAP * Math.min(1, predicted) / 2, 2), excess * excess - noise * noise);
+    double factor = 1 - excess / predicted * expected / (expected + noise * noise);
+    standardization()
+        .shift(
+            head,
+            0,
+            Dense.within(StrictMath.log(Math.max(MIN_FACTOR, factor)) / link.rate(), MAX_SHIFT));
   }
 }

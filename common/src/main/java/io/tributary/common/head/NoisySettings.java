@@ -25,6 +25,9 @@ final class NoisySettings {
   private static final double SIGNAL_OF_SPREAD = 10;
   private static final double SIGNAL_OF_BIAS = 6;
 
+  /** Noise in an exponent does more harm, so the steps of a logarithmic link add less. */
+  private static final double REACH_OF_LINK = 0.7;
+
   private final HeadShape shape;
   private final boolean tags;
   private final boolean number;
@@ -70,6 +73,11 @@ final class NoisySettings {
     boolean lopsided = !number && !tags && rarer < 1 - DOMINANT;
     double caution = StrictMath.pow(chance, (number ? -0.12 : -0.3) / (lopsided ? 1 : ample));
     reach = ample * (lopsided && softmax ? Math.min(0.45, caution) : caution);
+    if (shape.link() != null) {
+      norm /=
+          Math.sqrt(shape.link().curvature(0)); // a mean far below the deviation lies in the tail
+      reach *= REACH_OF_LINK;
+    }
   }
 
   /** Stretches the inputs that vary little, whose weights would otherwise need many more steps. */
@@ -112,12 +120,24 @@ final class NoisySettings {
         : List.of(NoisyQuery.SCALE);
   }
 
-  Standardization standardization(float[] centre, double scale) {
-    return new Standardization(shape, centre.clone(), scale, factors.clone(), unit * norm);
+  Standardization standardization(float[] centre, double scale, NoisyQuery query) {
+    return new Standardization(shape, centre.clone(), scale, factors.clone(), norm(query));
   }
 
   double clippingNorm(NoisyQuery query) {
-    return ClippedSums.clippingNorm(shape, tags, query, unit * norm);
+    return ClippedSums.clippingNorm(shape, tags, query, norm(query));
+  }
+
+  /**
+   * A skewed label has much of its mean in its tail, so the sums that calibrate it are clipped
+   * least.
+   */
+  private double norm(NoisyQuery query) {
+    boolean calibratesLink =
+        shape.link() != null
+            && factors.length > 0
+            && (query == NoisyQuery.BIAS || query == NoisyQuery.SCALE);
+    return calibratesLink ? Math.max(unit * norm, Math.sqrt(signal) / 4) : unit * norm;
   }
 
   /**

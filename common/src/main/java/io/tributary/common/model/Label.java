@@ -10,17 +10,43 @@ import java.util.List;
  *
  * @param name of its column
  * @param classes in the order of the model's answers; of two, the second is the positive one
+ * @param link keeps a table's predicted number from being negative; null for none
  */
 public record Label(
     String name,
     @JsonDeserialize(contentUsing = Word.class) List<String> classes,
     List<Double> range,
     Double mean,
-    Double deviation) {
+    Double deviation,
+    Link link) {
+
+  /** How a model's output becomes a number that is never negative. */
+  public enum Link {
+    /** The output is linear in the logarithm of the mean, as in a quasi-Poisson regression. */
+    LOG,
+    /** The model is fitted as without a link, and a negative prediction becomes 0. */
+    NON_NEGATIVE;
+
+    @Override
+    public String toString() {
+      return KebabCase.of(this);
+    }
+  }
+
+  /** A label without a link. */
+  public Label(
+      String name, List<String> classes, List<Double> range, Double mean, Double deviation) {
+    this(name, classes, range, mean, deviation, null);
+  }
+
   /** Copies the lists; {@link #column} checks them. */
   public Label {
     classes = classes == null ? null : classes.stream().map(String::valueOf).toList();
     range = range == null ? null : range.stream().toList();
+    if (classes != null || (range == null && mean == null)) {
+      Checks.absent(
+          "data.label.link", link, "a table's number with a range, or a mean and a deviation");
+    }
   }
 
   /** The label as a column of a table; a row without it is left out. */

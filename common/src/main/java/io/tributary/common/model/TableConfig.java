@@ -1,6 +1,7 @@
 package io.tributary.common.model;
 
 import io.tributary.common.config.Checks;
+import io.tributary.common.config.Word;
 import io.tributary.common.tensor.Initializer;
 import io.tributary.common.tensor.Layout;
 import java.util.Collections;
@@ -145,6 +146,11 @@ public record TableConfig(
     }
     ImageSize picture = image;
     Checks.range("the number of layers in model.network", network.size(), 0, MAX_LAYERS);
+    if (label.link() == Label.Link.LOG && label.column().centre() < 1 / Feature.MAX_NUMBER) {
+      throw new IllegalArgumentException(
+          "data.label.link is log, so the label's mean, or else the middle of its range, must be above 0, but it is "
+              + Word.of(label.column().centre()));
+    }
     Set<String> names = new HashSet<>(Set.of(label.column().name()));
     for (Feature feature : features) {
       Checks.required("an entry of data.features", feature);

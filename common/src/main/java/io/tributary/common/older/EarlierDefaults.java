@@ -79,7 +79,7 @@ public final class EarlierDefaults {
   static Submission ofWhole(JobSpec job) {
     return new Submission(
         job,
-        OlderTables.lack(job)
+        OlderTables.lack(job) || OlderTables.hasLink(job)
             ? ofTable(StatedJob.copyOf(job), job)
             : thenWithOwnNoise(job).toList());
   }
@@ -123,7 +123,18 @@ public final class EarlierDefaults {
             ? without(Set.of(NewDefault.SOLVED_TABLE), open, job)
                 .filter(each -> !Exchanges.areIn(each))
             : Optional.of(job);
-    return Stream.of(noisy, trained, trained.flatMap(OlderTables::of))
+    Stream<Optional<JobSpec>> choices = Stream.of(noisy, trained);
+    if (OlderTables.hasLink(job)) {
+      // The first noisy version clips too tightly for a link. The jobs with a link come first,
+      // because a site must know all that follow its first known one.
+      choices =
+          Stream.concat(
+              Stream.of(noisy.map(any -> Exchanges.withOwnNoise(job)), trained),
+              Stream.concat(Stream.of(Optional.of(job)), choices)
+                  .map(each -> each.flatMap(OlderTables::withoutLink)));
+      trained = trained.flatMap(OlderTables::withoutLink);
+    }
+    return Stream.concat(choices, Stream.of(trained.flatMap(OlderTables::of)))
         .flatMap(Optional::stream)
         .flatMap(EarlierDefaults::thenWithOwnNoise)
         .toList();

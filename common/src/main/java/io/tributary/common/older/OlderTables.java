@@ -1,14 +1,23 @@
 package io.tributary.common.older;
 
+import io.tributary.common.base.StatedJob;
+import io.tributary.common.base.Submission;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.Feature;
+import io.tributary.common.model.Label;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
-/** The job of a table for sites and coordinators up to release f0be87fc. */
+/**
+ * The job of a table for sites and coordinators up to release f0be87fc, and without a link for
+ * 0.3.0.
+ */
 public final class OlderTables {
+  public static final String LINK = "data.label.link";
+
   /** Those releases drafted no larger category. It would have values that the job does not list. */
   private static final int MAX_VALUES = 52;
 
@@ -18,6 +27,29 @@ public final class OlderTables {
   public static boolean lack(JobSpec job) {
     return job.data().features() != null
         && (Exchanges.areIn(job) || job.data().features().stream().anyMatch(OlderTables::isNew));
+  }
+
+  public static boolean hasLink(JobSpec job) {
+    return job.data().label() != null && job.data().label().link() != null;
+  }
+
+  /** Drops a job's link; empty if its initial weights were fitted with it. */
+  static Optional<JobSpec> withoutLink(JobSpec job) {
+    if (job.model().initialWeights() != null) {
+      return Optional.empty();
+    }
+    Label plain = Kinds.with(job.data().label(), "link", null);
+    return Optional.of(Kinds.with(job, "data", Kinds.with(job.data(), "label", plain)));
+  }
+
+  /** Returns a submission for a coordinator that knows no link; empty if there is none. */
+  public static Optional<Submission> withoutLink(Submission job) {
+    List<JobSpec> plain = job.choices().stream().filter(each -> !hasLink(each)).toList();
+    Optional<StatedJob> stated =
+        job.stated().map(keys -> keys.edited(List.of(LINK), Map.of(), "", keys.source()));
+    return plain.stream()
+        .findFirst()
+        .map(first -> new Submission(first, plain, job.openKeys(), stated));
   }
 
   private static boolean isNew(Feature feature) {

@@ -127,6 +127,9 @@ public record Caller(
   /** The same for a table with knots or unseen values, or whose linear model is solved. */
   public static final String TABLES_2 = "tables/2";
 
+  /** The same for {@code data.label.link}. */
+  public static final String TABLES_3 = "tables/3";
+
   /** The same for a {@code data.held-out-share} of 1 with texts, or with a pretrained model. */
   public static final String WHOLE_VALIDATION = "whole-validation/1";
 
@@ -154,6 +157,7 @@ public record Caller(
           ENCODERS,
           WINDOWS,
           TABLES_2,
+          TABLES_3,
           WHOLE_VALIDATION,
           VISION,
           VISION_2,

@@ -2,6 +2,7 @@ package io.tributary.common.head;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tributary.common.model.internal.table.LogLink;
 import io.tributary.common.privacy.SecretStream;
 import java.util.Arrays;
 import java.util.List;
@@ -40,14 +41,17 @@ class ClippedSumsTest {
   @EnumSource
   void noRecordMovesTheSumsByMoreThanOneWhateverTheSiteIsSent(NoisyQuery query) {
     double largest = 0;
-    for (int seed = 0; seed < 3_000; seed++) {
+    for (int seed = 0; seed < 4_000; seed++) {
       Random random = new Random(seed * 7919L);
       HeadShape shape =
           new HeadShape(
               List.of(HeadShape.Loss.values()).get(seed % 3),
               random.nextInt(1, 8),
               random.nextInt(1, 6),
-              random.nextBoolean());
+              random.nextBoolean(),
+              seed >= 3_000 && seed % 3 == 2
+                  ? new LogLink(Math.exp(3 * random.nextGaussian()))
+                  : null);
       float[] head = hostile(random, shape.size());
       Standardization sent =
           new Standardization(

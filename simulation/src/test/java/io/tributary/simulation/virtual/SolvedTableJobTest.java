@@ -15,6 +15,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.internal.table.Pieces;
+import io.tributary.common.older.OlderTables;
 import io.tributary.common.wire.Caller;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.ledger.JobState;
@@ -105,7 +106,7 @@ class SolvedTableJobTest extends VirtualFederation {
           label: {%s}
         %s
         """
-        .formatted(label.equals(NUMBER) ? "linear" : "logistic", label, more);
+        .formatted(label.contains("deviation") ? "linear" : "logistic", label, more);
   }
 
   private JobSpec job(String label, String more) {
@@ -315,5 +316,21 @@ class SolvedTableJobTest extends VirtualFederation {
 
     assertThat(Exchanges.areIn(row().spec())).isTrue();
     assertThat(logged()).doesNotContain("earlier defaults");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, true", "true, false", "false, false"})
+  void onlyAnOlderSiteCostsTheLinkAndOnlyAPolicyTheSolve(boolean older, boolean exactSums) {
+    deployed = true;
+    policy = SitePolicy.builder().statistics(exactSums).build();
+    capabilitiesOfE =
+        Caller.CAPABILITIES.stream()
+            .filter(each -> !older || !each.equals(Caller.TABLES_3))
+            .toList();
+    complete(job("name: amount, mean: 1, deviation: 2, link: log", ""), 5);
+
+    assertThat(OlderTables.hasLink(row().spec())).isEqualTo(!older);
+    assertThat(Exchanges.areIn(row().spec())).isEqualTo(exactSums);
+    assertThat(ledger.contributors(row().runId())).hasSize(5);
   }
 }

@@ -8,6 +8,7 @@ import io.tributary.common.model.Feature;
 import io.tributary.common.model.ImageSize;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.TableConfig;
+import io.tributary.common.model.internal.table.LogLink;
 import io.tributary.common.store.FloatFile;
 import io.tributary.common.store.NewTarget;
 import io.tributary.common.tensor.TensorSpec;
@@ -104,10 +105,7 @@ final class OnnxModel implements ModelExport.Plan {
     x =
         label.categorical()
             ? node("Softmax", model.outputs() == 1 ? node("Mul", x, floats(0, 1)) : x)
-            : node(
-                "Add",
-                node("Mul", x, floats((float) label.spread())),
-                floats((float) label.centre()));
+            : number(x, label);
     String answer = label.categorical() ? "probabilities" : "prediction";
     Collections.addAll(graph, 1, message(1, x, 2, answer, 4, "Identity"), 2, "tributary");
     port(12, answer, List.of(label.categorical() ? label.values().size() : 1));
@@ -128,6 +126,17 @@ final class OnnxModel implements ModelExport.Plan {
       file = file.concat(message(14, message(1, entry.getKey(), 2, entry.getValue())));
     }
     NewTarget.file(out, file::writeTo);
+  }
+
+  private String number(String output, Feature label) {
+    LogLink log = LogLink.of(model.label());
+    String x = node("Mul", output, floats((float) (log == null ? label.spread() : log.rate())));
+    String centre = floats((float) label.centre());
+    if (log != null) {
+      return node("Mul", node("Exp", node("Min", x, floats((float) LogLink.MAX_EXPONENT))), centre);
+    }
+    x = node("Add", x, centre);
+    return model.label().link() == null ? x : node("Relu", x);
   }
 
   private String flat(String pictures) {

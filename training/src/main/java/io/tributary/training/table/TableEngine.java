@@ -44,6 +44,7 @@ public final class TableEngine implements AutoCloseable {
   private final float[] weights;
   private final List<String> classes;
   private final int labelAt;
+  private final NumberOutput number;
   private final double[] answer;
   private final List<TableNetwork> networks = new ArrayList<>();
   private TrainingEngine worker; // keeps networks from task to task; or null
@@ -57,6 +58,7 @@ public final class TableEngine implements AutoCloseable {
     this.weights = weights;
     this.classes = config.label().classes();
     this.labelAt = config.inputs();
+    this.number = new NumberOutput(config.label());
     this.answer = new double[classes == null ? 1 : classes.size()];
   }
 
@@ -268,13 +270,13 @@ public final class TableEngine implements AutoCloseable {
       float label = batch[r][labelAt];
       float[] slope = network.byOutputs()[r];
       double share = classWeights.ofLoss((int) label) / n;
-      mean += share * Scores.loss(outputs[r], label, answer);
+      mean += share * Scores.loss(number.scored(outputs[r]), label, answer);
       for (int o = 0, c = answer.length - slope.length; o < slope.length; o++, c++) {
         slope[o] =
             (float)
                 (share
                     * (classes == null
-                        ? 2 * (answer[0] - label)
+                        ? number.slope(outputs[r][0], label)
                         : answer[c] - (c == (int) label ? 1 : 0)));
       }
     }
@@ -304,7 +306,7 @@ public final class TableEngine implements AutoCloseable {
    */
   public Evaluation evaluate(ScaledRows rows, LongConsumer progress) {
     Scores scores = new Scores(answer.length);
-    forward(rows, progress, scores::add);
+    forward(rows, progress, (outputs, label) -> scores.add(number.scored(outputs), label));
     return scores.evaluation();
   }
 
@@ -316,14 +318,12 @@ public final class TableEngine implements AutoCloseable {
         rows,
         progress,
         (outputs, label) -> {
-          double loss = Scores.loss(outputs, label, answer);
+          double loss = Scores.loss(number.scored(outputs), label, answer);
           scored.add(
               classes != null
                   ? ScoredExample.Choice.of(loss, label.intValue(), answer)
                   : new ScoredExample.Value(
-                      loss,
-                      unit.centre() + unit.spread() * label,
-                      unit.centre() + unit.spread() * answer[0]));
+                      loss, unit.centre() + unit.spread() * label, number.prediction(outputs[0])));
         });
     return scored;
   }
@@ -384,11 +384,7 @@ public final class TableEngine implements AutoCloseable {
 
   private double[] decoded(float[] outputs) {
     double unused = Scores.loss(outputs, 0, answer);
-    if (classes != null) {
-      return answer.clone();
-    }
-    Feature label = config.label().column();
-    return new double[] {label.centre() + label.spread() * answer[0]};
+    return classes != null ? answer.clone() : new double[] {number.prediction(outputs[0])};
   }
 
   /**

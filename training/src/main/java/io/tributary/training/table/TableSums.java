@@ -6,6 +6,7 @@ import io.tributary.common.head.HeadSums;
 import io.tributary.common.head.LastLayer;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.TableConfig;
+import io.tributary.common.model.internal.table.LogLink;
 import io.tributary.common.model.internal.table.TableInputs;
 import io.tributary.training.engine.ClassWeights;
 import java.util.BitSet;
@@ -101,7 +102,8 @@ public final class TableSums {
 
   private float[] targets(float label) {
     if (model.label().classes() == null) {
-      return new float[] {label};
+      LogLink link = layer.shape().link();
+      return new float[] {link == null ? label : link.target(label)};
     }
     float[] oneHot = new float[layer.shape().outputs()];
     oneHot[(int) label] = 1;

@@ -51,6 +51,9 @@ class OnnxAndPicturesTest {
       value = {
         TABLE + "|classes: [a, b]|preset: logistic-regression",
         TABLE + "|range: [5, 9]|preset: mlp",
+        TABLE + "|range: [0.5, 0.9], link: log|preset: mlp",
+        TABLE + "|mean: 1, deviation: 3, link: log|preset: linear-regression",
+        TABLE + "|range: [-9, -8], link: non-negative|preset: linear-regression",
         TABLE
             + "|classes: [a, b, c]|network: [{kind: embedding, width: 2}, {kind: dense, width: 9}, {kind: layer-norm}, {kind: dropout, rate: 0.5}, {kind: sigmoid}]",
         PICTURE + "|classes: [a, b, c]|preset: cnn, width: 8",

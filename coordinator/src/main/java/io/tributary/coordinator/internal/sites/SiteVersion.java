@@ -75,6 +75,7 @@ public record SiteVersion(List<String> capabilities) {
               Caller.TABLES_2,
               "knots, unseen values and solved models of tables",
               OlderTables::lack),
+          new Need(Caller.TABLES_3, OlderTables.LINK, OlderTables::hasLink),
           new Need(Caller.NOISY_HEADS, "local.head: noisy", Exchanges::areNoisy),
           new Need(
               Caller.NOISY_HEADS_2, "a safe form of privacy.shared-noise", Exchanges::shareNoise),
