@@ -1,6 +1,7 @@
 package io.tributary.client;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.client.internal.consent.QuietHours;
 import io.tributary.client.internal.terms.MetricNames;
 import io.tributary.client.train.internal.data.CoarseRows;
@@ -61,11 +62,12 @@ import java.util.Objects;
 public record SitePolicy(
     Long maxModelBytes,
     Long maxStepsPerTask,
-    Boolean oneClass,
+    // A stated false forbids more than the default, so this and repeatMasked print only if true.
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT) Boolean oneClass,
     List<String> columns,
     String trustedSites,
     Integer leastSum,
-    Boolean repeatMasked,
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT) Boolean repeatMasked,
     List<String> jobs,
     List<String> models,
     Integer maxRounds,

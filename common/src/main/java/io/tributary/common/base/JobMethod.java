@@ -14,6 +14,7 @@ import io.tributary.common.job.internal.JobClasses;
 import io.tributary.common.job.internal.keys.HeadObstacles;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.job.internal.keys.TableDefaults;
+import io.tributary.common.model.Label;
 import io.tributary.common.model.TransformerConfig;
 import java.util.ArrayList;
 import java.util.List;
@@ -58,10 +59,15 @@ public final class JobMethod {
     }
     boolean same =
         kind(wanted) == kind(taken)
+            && hasLogLink(wanted) == hasLogLink(taken)
             && Exchanges.noisyVersion(wanted) == Exchanges.noisyVersion(taken)
             && Exchanges.shareNoise(wanted) == Exchanges.shareNoise(taken)
             && BalancedRounds.areIn(wanted) == BalancedRounds.areIn(taken);
     return same ? null : wanted.protectsRecords() ? PlanNote.Cost.EPSILON : PlanNote.Cost.ACCURACY;
+  }
+
+  private static boolean hasLogLink(JobSpec job) {
+    return job.data().label() != null && job.data().label().link() == Label.Link.LOG;
   }
 
   /** Names the method of a job that fine-tunes a pretrained model, or solves that of a table. */

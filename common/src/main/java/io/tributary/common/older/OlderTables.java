@@ -78,7 +78,16 @@ public final class OlderTables {
     Feature.Builder plain = Feature.builder().name(feature.name()).gap(feature.gap());
     if (feature.categorical()) {
       return Optional.of(plain.values(feature.values()).build())
-          .filter(any -> feature.values().size() <= MAX_VALUES);
+          .filter(any -> feature.values().size() <= MAX_VALUES)
+          // Without unseen, other sites would refuse a column that is constant at the drafter's.
+          .filter(
+              any ->
+                  feature.values().stream()
+                          .filter(
+                              value ->
+                                  !value.equals(feature.unseen()) && !value.equals(feature.gap()))
+                          .count()
+                      > 1);
     }
     double first = feature.knots().get(0);
     double last = feature.knots().get(feature.knots().size() - 1);

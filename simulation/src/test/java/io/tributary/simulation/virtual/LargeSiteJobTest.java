@@ -121,6 +121,7 @@ class LargeSiteJobTest extends VirtualFederation {
         .hasSizeGreaterThan(3)
         .allMatch(record -> record.reason().startsWith("the deadline of 20 s passed"));
     assertThat(new JobViews(ledger, directory, JobRow::shownState).notes(row(), List::of))
-        .anyMatch(note -> note.matches("The rounds lost about 99.. % .* deadline of 20 s.*"));
+        .anyMatch(
+            note -> note.text().matches("The rounds lost about 99.. % .* deadline of 20 s.*"));
   }
 }

@@ -232,7 +232,7 @@ class SolvedHeadJobTest extends VirtualFederation {
     assertNeverOpened(incomplete);
     assertThat(offered.get(incomplete + 1)).isEqualTo(Stage.training(1));
     assertThat(new JobViews(ledger, directory, JobRow::shownState).notes(row(), List::of))
-        .anyMatch(note -> note.matches("The rounds trained the head.*a site was lost.*"));
+        .anyMatch(note -> note.text().matches("The rounds trained the head.*a site was lost.*"));
     ModelDirectory kept = CoordinatorHome.job(directory, "job").modelDirectory();
     LastLayer last = Exchanges.layer(row().spec());
     try (FloatFile before = FloatFile.open(kept.weightsFile(models().get(incomplete)))) {

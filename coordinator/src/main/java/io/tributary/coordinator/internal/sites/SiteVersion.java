@@ -16,6 +16,7 @@ import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.VisionRules;
 import io.tributary.common.older.OlderTables;
 import io.tributary.common.program.AnalysisProgram;
+import io.tributary.common.program.Trait;
 import io.tributary.common.wire.Caller;
 import io.tributary.coordinator.ledger.JobRow;
 import java.util.List;
@@ -76,6 +77,7 @@ public record SiteVersion(List<String> capabilities) {
               "knots, unseen values and solved models of tables",
               OlderTables::lack),
           new Need(Caller.TABLES_3, OlderTables.LINK, OlderTables::hasLink),
+          new Need(Caller.TABLES_3, "privacy.least-cell", Trait.POOLED_CELLS::holdsFor),
           new Need(Caller.NOISY_HEADS, "local.head: noisy", Exchanges::areNoisy),
           new Need(
               Caller.NOISY_HEADS_2, "a safe form of privacy.shared-noise", Exchanges::shareNoise),

@@ -3,6 +3,7 @@ package io.tributary.common.job.internal.keys;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.AnalysisRules;
@@ -80,7 +81,9 @@ public final class SiteValues {
         .strip();
   }
 
-  /** Gives a job the values that sites have added to the model which it starts from. */
+  /**
+   * Gives a job the values that sites added to its first model, and drops a link that they lacked.
+   */
   public static JobSpec asIn(ModelConfig start, JobSpec job) {
     if (!(start instanceof TableConfig table)
         || job.data().features() == null
@@ -92,6 +95,13 @@ public final class SiteValues {
         .filter(Feature::categorical)
         .forEach(column -> values.put(column.name(), column.values()));
     JobSpec grown = added(job, values);
+    if (table.label().link() == null) {
+      grown =
+          Kinds.with(
+              grown,
+              "data",
+              Kinds.with(grown.data(), "label", Kinds.with(grown.data().label(), "link", null)));
+    }
     return grown.modelConfig().equals(start) ? grown : job;
   }
 }
