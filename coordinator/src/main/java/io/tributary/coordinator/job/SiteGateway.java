@@ -41,7 +41,7 @@ public interface SiteGateway {
   /** The job has moved on, and may need other sites now. */
   default void needChanged() {}
 
-  /** Whether the job must wait here, until {@link JobRunner#release} is called. */
+  /** Whether the job must wait here, until {@link AwaitedSites#release} is called. */
   default boolean holds(Hold hold) {
     return false;
   }
