@@ -7,8 +7,10 @@ import static org.assertj.core.api.Assertions.withinPercentage;
 import io.tributary.common.base.Submission;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TableConfig;
+import io.tributary.common.model.TreeRules;
 import io.tributary.common.older.KnownFallbacks;
 import io.tributary.common.older.OlderTables;
+import io.tributary.common.program.AnalysisProgram;
 import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.TableEngine;
 import java.io.IOException;
@@ -96,5 +98,27 @@ class LabelLinkTest {
     assertThat(here.run(0, "model show --model ~run"))
         .contains("multiplies cost")
         .containsPattern("3: x1.00, .* 6: x1[4-7]\\.");
+  }
+
+  /** Only both causes together cost anything, so stumps answer below zero for neither. */
+  @Test
+  void draftedTreesAnswerNoNegativeCost() throws IOException {
+    here.write(
+        "t.csv",
+        IntStream.range(0, 400)
+            .mapToObj(
+                i -> "%d,%d,%s".formatted(i % 2, i / 2 % 2, (i % 4 == 3 ? 100 : 0) + i % 37 / 8.0))
+            .collect(Collectors.joining("\n", "urgent,operated,cost\n", "\n")));
+    here.write("new.csv", "urgent,operated\n0,0\n");
+    here.run(
+        0,
+        "job new --from ~t.csv --label cost --analysis trees --sites 3 --out ~j.yaml --set analysis.trees.max-depth=1 --set analysis.trees.count=5 --set analysis.trees.tune=false --set analysis.trees.learning-rate=1");
+    here.run(0, "simulate --job ~j.yaml --data ~t.csv --sites 3 --out ~run");
+    assertThat(here.run(0, "predict --model ~run --data ~new.csv"))
+        .containsPattern("(?m),0(\\.0+)?,\\s*$");
+    JobSpec job = JobSpec.read(here.directory().resolve("j.yaml"));
+    assertThat(AnalysisProgram.forOlderSites(job).orElseThrow().analysis().trees())
+        .extracting(TreeRules::count, TreeRules::nonNegative)
+        .containsExactly(5, null);
   }
 }

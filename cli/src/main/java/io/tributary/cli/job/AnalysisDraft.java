@@ -44,6 +44,7 @@ final class AnalysisDraft {
   private final List<ColumnProfile> unused;
   private final List<String> lines = new ArrayList<>();
   private Optional<String> eventValue = Optional.empty();
+  private boolean nonNegative;
 
   AnalysisDraft(Table table, String person, AnalysisOptions asked, Consumer<DataProblem> warnings) {
     this.table = table;
@@ -106,7 +107,7 @@ final class AnalysisDraft {
                 String.join("\n  ", lines));
     String job =
         new DraftSites(table, asked.method, siteColumn, sites)
-            .complete(asked.method == Method.TREES ? DraftTrees.complete(head) : head);
+            .complete(asked.method == Method.TREES ? DraftTrees.complete(head, nonNegative) : head);
     JobSpec unusedValid = JobSpec.fromYaml(job);
     return job;
   }
@@ -122,6 +123,7 @@ final class AnalysisDraft {
       event("outcome", label);
     } else if (label.holdsAmounts() || (label.isNumber() && !label.isCategory(MAX_CLASSES))) {
       number("outcome", label);
+      nonNegative = new DraftedNumber(label).link().isPresent();
       codes(label).ifPresent(lines::add);
     } else if (label.isCategory(MAX_CLASSES)) {
       columns.tellRare(label, label.rare(label.values()), NEEDS_ALL_LEVELS);

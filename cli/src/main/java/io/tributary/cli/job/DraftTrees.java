@@ -45,7 +45,7 @@ final class DraftTrees {
   private DraftTrees() {}
 
   /** Completes a job whose text ends inside its analysis block. */
-  static String complete(String start) {
+  static String complete(String start, boolean nonNegative) {
     AnalysisRules rules =
         JobSpec.fromYaml(start + "  " + SIZES.get(0).keys("") + "\nround: {cohort: 1}").analysis();
     int fitting =
@@ -54,7 +54,10 @@ final class DraftTrees {
         + "  "
         + SIZES
             .get(Math.max(0, fitting - 1))
-            .keys(rules.outcome().levels().size() > 2 ? RATE_OF_SOFTMAX : "")
+            .keys(
+                rules.outcome().levels().size() > 2
+                    ? RATE_OF_SOFTMAX
+                    : nonNegative ? ", non-negative: true" : "")
         + "  # the validation loss chooses the depth, and when to stop: docs/reference/trees.md\n"
         + (fitting < SIZES.size()
             ? "  "

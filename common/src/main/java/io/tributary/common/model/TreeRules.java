@@ -13,6 +13,7 @@ import java.util.Objects;
  * @param validation share of the rows that is held out; null with a column
  * @param validationColumn holds 1 in the rows that are held out, and 0 in the others
  * @param tune whether the validation loss chooses the depth and the iterations; null if not
+ * @param nonNegative whether a negative prediction of a number becomes 0; null if not
  */
 public record TreeRules(
     Integer count,
@@ -24,9 +25,36 @@ public record TreeRules(
     Integer maxBins,
     Double validation,
     String validationColumn,
-    Boolean tune) {
+    Boolean tune,
+    Boolean nonNegative) {
   /** Of a job that states none. */
   public static final TreeRules DEFAULT = builder().build();
+
+  /** Without a bound on predictions. */
+  public TreeRules(
+      Integer count,
+      Integer maxDepth,
+      Double learningRate,
+      Double lambda,
+      Double gamma,
+      Double minChildWeight,
+      Integer maxBins,
+      Double validation,
+      String validationColumn,
+      Boolean tune) {
+    this(
+        count,
+        maxDepth,
+        learningRate,
+        lambda,
+        gamma,
+        minChildWeight,
+        maxBins,
+        validation,
+        validationColumn,
+        tune,
+        null);
+  }
 
   /** Trees whose depth and iterations are as stated. */
   public TreeRules(
@@ -55,6 +83,7 @@ public record TreeRules(
   /** Fills defaults and checks the bounds. */
   public TreeRules {
     tune = Boolean.TRUE.equals(tune) ? tune : null;
+    nonNegative = Boolean.TRUE.equals(nonNegative) ? nonNegative : null;
     count = Objects.requireNonNullElse(count, tune == null ? 100 : 200);
     Checks.range("analysis.trees.count", count, 1, 5_000);
     maxDepth = Objects.requireNonNullElse(maxDepth, tune == null ? 3 : 6);
@@ -103,6 +132,7 @@ public record TreeRules(
     private Double validation;
     private String validationColumn;
     private Boolean tune;
+    private Boolean nonNegative;
 
     private Builder() {}
 
@@ -156,6 +186,11 @@ public record TreeRules(
       return this;
     }
 
+    public Builder nonNegative(Boolean nonNegative) {
+      this.nonNegative = nonNegative;
+      return this;
+    }
+
     /** Makes the record, with the checks of its constructor. */
     public TreeRules build() {
       return new TreeRules(
@@ -168,7 +203,8 @@ public record TreeRules(
           maxBins,
           validation,
           validationColumn,
-          tune);
+          tune,
+          nonNegative);
     }
   }
 }

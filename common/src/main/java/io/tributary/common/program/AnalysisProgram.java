@@ -105,8 +105,24 @@ public record AnalysisProgram(JobSpec job) implements RoundProgram {
     return Kinds.create(JobSpec.class, stated);
   }
 
-  /** A job in format 3 or 4 as sites without that format can run it; empty if there is none. */
+  public static boolean cutsAtZero(JobSpec job) {
+    return job.analysis() != null
+        && job.analysis().trees() != null
+        && job.analysis().trees().nonNegative() != null;
+  }
+
+  /** Returns a job without its newest key or format, for older sites; empty if there is none. */
   public static Optional<JobSpec> forOlderSites(JobSpec job) {
+    if (cutsAtZero(job)) {
+      return Optional.of(
+          Kinds.with(
+              job,
+              "analysis",
+              Kinds.with(
+                  job.analysis(),
+                  "trees",
+                  Kinds.with(job.analysis().trees(), "non-negative", null))));
+    }
     if (job.analysis() != null && plan(job).has(AnalysisFormat.V4)) {
       return AnalysisFormat.isTooLargeForV1(job.analysis())
           ? Optional.empty()

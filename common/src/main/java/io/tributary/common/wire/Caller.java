@@ -127,7 +127,10 @@ public record Caller(
   /** The same for a table with knots or unseen values, or whose linear model is solved. */
   public static final String TABLES_2 = "tables/2";
 
-  /** The same for {@code data.label.link} and {@code privacy.least-cell}. */
+  /**
+   * The same for {@code data.label.link}, {@code analysis.trees.non-negative} and {@code
+   * privacy.least-cell}.
+   */
   public static final String TABLES_3 = "tables/3";
 
   /** The same for a {@code data.held-out-share} of 1 with texts, or with a pretrained model. */

@@ -32,7 +32,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.platform.commons.support.ReflectionSupport;
 
 /** The claims of docs/design/small-sites.md, at sites of which none has ten cases. */
 @Tag("slow")
@@ -99,15 +98,12 @@ class SmallSitesJobTest extends Consortium {
     }
   }
 
-  private PlanView plan(int sites, String keys) {
+  private PlanView plan(int sites, String keys) throws ReflectiveOperationException {
+    var ofCore = CoordinatorCore.class.getDeclaredMethod("sites");
+    ofCore.setAccessible(true);
     startCoordinator();
     SITES.subList(0, sites).forEach(this::start);
-    var plan =
-        ((Sites)
-                ReflectionSupport.invokeMethod(
-                    ReflectionSupport.findMethod(CoordinatorCore.class, "sites").orElseThrow(),
-                    core))
-            .plan(KnownFallbacks.of(job("job", "", keys)), false);
+    var plan = ((Sites) ofCore.invoke(core)).plan(KnownFallbacks.of(job("job", "", keys)), false);
     until(plan::isDone);
     return plan.join();
   }
@@ -184,7 +180,7 @@ class SmallSitesJobTest extends Consortium {
   }
 
   @Test
-  void theStrictestLeastCellHoldsForTheTotals() {
+  void theStrictestLeastCellHoldsForTheTotals() throws Exception {
     policyOfD = SitePolicy.builder().leastCell(15).build();
     submit(job("job", "", ""), 4);
     until(() -> row().state() != JobState.QUEUED);
@@ -194,7 +190,7 @@ class SmallSitesJobTest extends Consortium {
   }
 
   @Test
-  void aSiteThatCountsItsOwnCellsIsNotDroppedWithoutTheLeadsChoice() {
+  void aSiteThatCountsItsOwnCellsIsNotDroppedWithoutTheLeadsChoice() throws Exception {
     cases.put("d", 50);
     policyOfD = SitePolicy.builder().pooledCells(false).build();
     PlanView plan = plan(4, "");
@@ -207,7 +203,7 @@ class SmallSitesJobTest extends Consortium {
   }
 
   @Test
-  void twoSitesAreToldWhatIsLostAndOfferedNoise() {
+  void twoSitesAreToldWhatIsLostAndOfferedNoise() throws Exception {
     PlanView plan = plan(2, "");
     assertThat(plan.costs())
         .singleElement()
@@ -225,7 +221,7 @@ class SmallSitesJobTest extends Consortium {
   }
 
   @Test
-  void aPrivateOrPinnedJobLearnsNoNameOfAValue() {
+  void aPrivateOrPinnedJobLearnsNoNameOfAValue() throws Exception {
     plan(3, "privacy: {protect: record, epsilon: 3, delta: 1.0e-6}");
     assertThat(plan(3, "defaults: 0.3.0").method()).isEqualTo("trained");
     assertThat(said.toString()).doesNotContain("Eye");

@@ -9,6 +9,7 @@ import io.tributary.common.store.NewTarget;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
+import org.slf4j.LoggerFactory;
 
 /** The export of boosted trees. Only the weights tell which analysis a model is. */
 final class XgboostFile implements ModelExport.Plan {
@@ -35,6 +36,11 @@ final class XgboostFile implements ModelExport.Plan {
   public void write(float[] weights, Map<String, String> metadata, Path out) throws IOException {
     if (!(AnalysisState.of(weights).model().orElse(null) instanceof Ensemble trees)) {
       throw noTrees();
+    }
+    if (trees.cutsAtZero()) {
+      LoggerFactory.getLogger(XgboostFile.class)
+          .warn(
+              "XGBoost cannot keep predictions from being negative: take the larger of its answer and 0.");
     }
     byte[] json = new XgboostJson(trees).bytes(metadata);
     NewTarget.file(out, file -> file.write(json));

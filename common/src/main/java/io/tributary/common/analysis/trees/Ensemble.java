@@ -44,7 +44,11 @@ public final class Ensemble implements FittedModel {
     }
     double[] margins = state.totals().margins();
     add(trees(), values, margins);
-    return plan.loss.prediction(margins);
+    return cutsAtZero() ? new double[] {Math.max(0, margins[0])} : plan.loss.prediction(margins);
+  }
+
+  public boolean cutsAtZero() {
+    return plan.loss == TreeLoss.SQUARED && plan.rules.trees().nonNegative() != null;
   }
 
   /** Adds the trees of whole iterations. */

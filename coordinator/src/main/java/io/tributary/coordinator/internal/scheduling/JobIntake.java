@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** Checks submitted jobs, and writes them into the queue. Confined to the owner's thread. */
 record JobIntake(
@@ -70,7 +71,12 @@ record JobIntake(
     JobSpec job = AnalysisProgram.inNewestFormat(given.job());
     return new Submission(
         job,
-        AnalysisProgram.forOlderSites(job).stream().filter(any -> membership.isDeployed()).toList(),
+        AnalysisProgram.forOlderSites(job).stream()
+            .flatMap(
+                older ->
+                    Stream.concat(Stream.of(older), AnalysisProgram.forOlderSites(older).stream()))
+            .filter(any -> membership.isDeployed())
+            .toList(),
         given.openKeys(),
         given.stated());
   }

@@ -77,6 +77,7 @@ public record SiteVersion(List<String> capabilities) {
               "knots, unseen values and solved models of tables",
               OlderTables::lack),
           new Need(Caller.TABLES_3, OlderTables.LINK, OlderTables::hasLink),
+          new Need(Caller.TABLES_3, "analysis.trees.non-negative", AnalysisProgram::cutsAtZero),
           new Need(Caller.TABLES_3, "privacy.least-cell", Trait.POOLED_CELLS::holdsFor),
           new Need(Caller.NOISY_HEADS, "local.head: noisy", Exchanges::areNoisy),
           new Need(
