@@ -308,6 +308,13 @@ privacy.delta:
 privacy.epsilon:
   privacy: {protect: record, epsilon: 3, delta: 1.0e-5}
   local: {learning-rate: 0.01, steps: 40}
+privacy.least-cell:
+  privacy: {masked: true, least-cell: 10}
+  rounds: 1
+  round: {cohort: 3}
+  local: {head: solved, learning-rate: 0.1, steps: 1}
+  model: {preset: logistic-regression}
+  data: {features: [{name: x, range: [0, 9]}], label: {name: y, classes: [a, b]}}
 privacy.masked:
   privacy: {masked: true}
   round: {cohort: 3}

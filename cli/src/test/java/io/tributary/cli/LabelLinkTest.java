@@ -112,7 +112,7 @@ class LabelLinkTest {
     here.write("new.csv", "urgent,operated\n0,0\n");
     here.run(
         0,
-        "job new --from ~t.csv --label cost --analysis trees --sites 3 --out ~j.yaml --set analysis.trees.max-depth=1 --set analysis.trees.count=5 --set analysis.trees.tune=false --set analysis.trees.learning-rate=1");
+        "job new --from ~t.csv --label cost --analysis trees --sites 3 --out ~j.yaml --set analysis.trees.max-depth=1 --set analysis.trees.count=5 --set analysis.trees.tune=false --set analysis.trees.validation=0 --set analysis.trees.learning-rate=1");
     here.run(0, "simulate --job ~j.yaml --data ~t.csv --sites 3 --out ~run");
     assertThat(here.run(0, "predict --model ~run --data ~new.csv"))
         .containsPattern("(?m),0(\\.0+)?,\\s*$");

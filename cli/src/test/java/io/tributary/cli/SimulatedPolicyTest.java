@@ -63,12 +63,12 @@ class SimulatedPolicyTest {
     assertThat(files.run(0, RUN + " --out ~run"))
         .containsSubsequence(
             "(policy.least-cell): west.",
-            "changes most in ward, at north, south.",
+            "changes most in rare, ward, at north, south.",
             "The method is a linear model");
     assertThat(files.run(0, "model show --model ~run"))
         .contains("plan of job: The job goes on without");
     assertThat(files.run(0, "predict --model ~run --data ~sites/west.csv --out ~answers.csv"))
-        .contains("note: Job job left out 1 site", "rare values of ward at 2 sites");
+        .contains("note: Job job left out 1 site", "rare values of rare, ward at 2 sites");
     assertThat(files.json(RUN + " --out ~run").get("modelHistory").toString())
         .contains("small-sites-left-out")
         .doesNotContain("west", "north");

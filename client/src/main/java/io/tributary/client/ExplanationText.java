@@ -3,6 +3,7 @@ package io.tributary.client;
 import io.tributary.client.UpdateExplanation.Message;
 import io.tributary.client.internal.terms.MetricNames;
 import io.tributary.common.job.AnswerSums;
+import io.tributary.common.program.Disclosure;
 import io.tributary.common.tags.ThresholdCounts;
 import java.util.Locale;
 import org.jspecify.annotations.NullMarked;
@@ -73,7 +74,8 @@ record ExplanationText(UpdateExplanation leaving) {
       if (leaving.withheld().isEmpty()) {
         line(out, "For the last model: also one score, such as its accuracy, with noise.");
       }
-    } else {
+    } else if (leaving.headSums() == null
+        || !leaving.headSums().get(0).endsWith(Disclosure.POOLED_COUNTS.text())) {
       String evaluation = "\nFor each evaluation: the sum of the losses over %,d predictions";
       line(out, evaluation, leaving.evaluationExamples());
       line(out, "on validation data (bytes, tokens, whole texts or rows), and that count.");

@@ -434,7 +434,7 @@ public record UpdateExplanation(
             : "members: %s; %d of them open a sum"
                 .formatted(String.join(", ", members), Members.threshold(members.size(), job)),
         "members learn the names of the contributors",
-        job.analysis() == null
+        job.analysis() == null && !Trait.POOLED_CELLS.holdsFor(job)
             ? "weight, metrics and evaluations are not masked"
             : "a refusal is not masked",
         "aggregation.max-share and aggregation.max-norm-ratio are off: nobody sees a site that"

@@ -3,6 +3,7 @@ package io.tributary.cli.client;
 import io.tributary.client.SiteConfig;
 import io.tributary.client.SitePolicy;
 import io.tributary.client.internal.consent.PolicyChecks;
+import io.tributary.common.base.FineTuningDefaults;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
 import io.tributary.common.job.JobSpec;
@@ -38,6 +39,14 @@ final class FileAtSite {
     SitePolicy policy = site.forDataset(job.dataset()).policy();
     Optional<String> objection = PolicyChecks.objectionToModel(policy, job);
     if (objection.isEmpty()) {
+      if (Trait.EXACT_TABLE_MODEL.holdsFor(job)
+          && !Trait.POOLED_CELLS.holdsFor(job)
+          && stated.takes(FineTuningDefaults.NewDefault.POOLED_CELLS)
+          && !Boolean.FALSE.equals(policy.pooledCells())) {
+        warnings.println(
+            "What follows is the job as written. If a site has few rows of a class, or none, the coordinator may add `privacy: {masked: true, least-cell: %d}`, and that site then takes part. Add those keys to see that job."
+                .formatted(policy.leastCell()));
+      }
       return job;
     }
     Submission all = StatedJobs.withMergedFallbacks(EarlierDefaults.withFallbacks(stated, job));

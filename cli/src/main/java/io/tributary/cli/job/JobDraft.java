@@ -168,7 +168,7 @@ public final class JobDraft {
     String job =
         """
         # A draft: read it before it goes anywhere. Every site and the coordinator will see it.
-        # Add the values that are common only at other sites. Take out every column that is not
+        # Sites add their common values, except under noise. Take out every column that is not
         # known yet when a prediction is needed. All keys: docs/reference/tables.md
         # %s
         name: %s

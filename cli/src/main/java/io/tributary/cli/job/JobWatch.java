@@ -13,6 +13,7 @@ import io.tributary.common.time.Durations;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.views.JobViews;
+import io.tributary.coordinator.internal.views.ScoredSites;
 import io.tributary.coordinator.job.AnswerShares;
 import io.tributary.coordinator.job.JobNote;
 import io.tributary.coordinator.job.JobStatus;
@@ -262,7 +263,7 @@ final class JobWatch {
 
   /** A loss on other sites' data cannot be compared with those around it. */
   private static String whoseLoss(RoundRecord.HeldOut heldOut) {
-    long reported = heldOut.sites().stream().filter(site -> site.loss() != null).count();
+    long reported = heldOut.sites().stream().filter(ScoredSites::counts).count();
     return reported < heldOut.sites().size()
         ? " at %d of %d sites".formatted(reported, heldOut.sites().size())
         : "";

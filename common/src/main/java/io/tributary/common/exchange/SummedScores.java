@@ -17,6 +17,9 @@ import java.util.List;
  * @param scored the examples of the sites whose policy lets their scores leave
  */
 public record SummedScores(double loss, long examples, long scored, AnswerSums answers) {
+  /** That of a site in the record of such a validation. */
+  public static final String STATE = "summed";
+
   private static final int SUMS_OF_A_NUMBER = 3;
 
   /** Each bin of log-odds has whether its scores differ, and two counts. */

@@ -129,7 +129,7 @@ public record PlanNote(
               "The job goes on without sites that have too few rows of a class for exact sums (policy.least-cell): %s. Leaving sites out by their outcomes can bias the predictions.%s"
                   .formatted(who, remark);
           case MERGED ->
-              "To hide small groups (policy.least-cell), sites merge rare values with commoner ones, and leave small classes out. That changes most in %s, at %s."
+              "To hide small groups (policy.least-cell), sites merge rare values with commoner ones, and leave small classes out. That changes most in %s, at %s. From three sites on, `privacy: {masked: true, least-cell: 10}` merges only what is rare in all."
                   .formatted(listed(keys), who);
           case POOLED_CELLS ->
               "The job uses secure aggregation and applies the least cell to the totals, because there are few rows of a class at %s. So it has no scores by site."
@@ -150,7 +150,7 @@ public record PlanNote(
           case FALLBACK_FOR_APPROVAL ->
               earlier + "a steward has approved only those, at " + who + ".";
           case FALLBACK_FOR_SMALL_SITES ->
-              "The job trains its model in place of solving it, because it needs sites with too few rows of a class for exact sums: %s. To solve it without them, name only the others under `sites`.%s"
+              "The job trains its model in place of solving it, because it needs sites with too few rows of a class for exact sums: %s. The coordinator then sees their validation counts, even small ones.%s"
                   .formatted(who, remark);
           case OTHER ->
               Objects.requireNonNullElse(reason, "The job's plan has a note of another release.");

@@ -645,7 +645,7 @@ public final class JobRunner {
     } else if (context.spec().evaluatesOnTest()) {
       evaluated(result, test.judge(model));
     } else if (model.scores().isPresent()) {
-      evaluated(result, history.heldOut(model.scores().get()));
+      evaluated(result, history.heldOut(model.scores().get(), model.round()));
     } else {
       evaluate(
           plans.evaluation(

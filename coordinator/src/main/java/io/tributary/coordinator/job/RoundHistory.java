@@ -270,7 +270,21 @@ final class RoundHistory {
   }
 
   /** Returns a validation that only secure aggregation has added up. */
-  RoundRecord.HeldOut heldOut(SummedScores total) {
+  RoundRecord.HeldOut heldOut(SummedScores total, int sequence) {
+    List<RoundRecord.SiteLoss> sites =
+        RoundPlans.sitesOf(context.ledger(), context.job(), sequence).stream()
+            .sorted()
+            .map(
+                site ->
+                    new RoundRecord.SiteLoss(
+                        site.value(),
+                        SummedScores.STATE,
+                        "its scores are only in the total",
+                        null,
+                        null,
+                        null,
+                        null))
+            .toList();
     try {
       total.answers().requirePossible(context.spec(), total.scored());
       return new RoundRecord.HeldOut(
@@ -278,7 +292,7 @@ final class RoundHistory {
           total.loss(),
           total.examples(),
           "summed by secure aggregation",
-          List.of(),
+          sites,
           classes.scores(total.answers(), total.scored(), null),
           null,
           null,

@@ -9,9 +9,14 @@ import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.history.Histories;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.older.KnownFallbacks;
 import io.tributary.common.wire.Caller;
+import io.tributary.coordinator.CoordinatorCore;
 import io.tributary.coordinator.JobDetails;
+import io.tributary.coordinator.internal.planning.PlanView;
+import io.tributary.coordinator.internal.scheduling.Sites;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.training.TrainingEngine;
@@ -140,5 +145,13 @@ abstract class Consortium extends VirtualFederation {
 
   Set<String> trainedBy(String name) {
     return Histories.of(model(name)).lastJob().orElseThrow().sites().rounds().keySet();
+  }
+
+  PlanView planOf(JobSpec job) throws ReflectiveOperationException {
+    var ofCore = CoordinatorCore.class.getDeclaredMethod("sites");
+    ofCore.setAccessible(true);
+    var plan = ((Sites) ofCore.invoke(core)).plan(KnownFallbacks.of(job), false);
+    until(plan::isDone);
+    return plan.join();
   }
 }

@@ -11,12 +11,9 @@ import io.tributary.client.train.ModelTrainer;
 import io.tributary.common.base.Submission;
 import io.tributary.common.history.Histories;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.older.KnownFallbacks;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.JobStage;
-import io.tributary.coordinator.CoordinatorCore;
 import io.tributary.coordinator.internal.planning.PlanView;
-import io.tributary.coordinator.internal.scheduling.Sites;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.table.TableEngine;
@@ -99,13 +96,10 @@ class SmallSitesJobTest extends Consortium {
   }
 
   private PlanView plan(int sites, String keys) throws ReflectiveOperationException {
-    var ofCore = CoordinatorCore.class.getDeclaredMethod("sites");
-    ofCore.setAccessible(true);
+
     startCoordinator();
     SITES.subList(0, sites).forEach(this::start);
-    var plan = ((Sites) ofCore.invoke(core)).plan(KnownFallbacks.of(job("job", "", keys)), false);
-    until(plan::isDone);
-    return plan.join();
+    return planOf(job("job", "", keys));
   }
 
   @Test
@@ -137,6 +131,8 @@ class SmallSitesJobTest extends Consortium {
     assertThat(row().spec().data().features().get(1).values()).endsWith("other", "Eye");
     assertThat(said.toString()).doesNotContain("secret");
 
+    assertThat(Histories.of(model("job")).lastJob().orElseThrow().evaluation().sites())
+        .isEqualTo(4);
     String digest = model("job").description().digest();
     run("again", "", 4);
     assertThat(model("again").description().digest()).isEqualTo(digest);
@@ -210,14 +206,21 @@ class SmallSitesJobTest extends Consortium {
         .asString()
         .contains("three sites", "much less accurate");
     assertThat(plan.alternatives())
-        .map(PlanView.Alternative::action)
-        .containsExactly("Add noise, with epsilon 3");
+        .map(PlanView.Alternative::keys)
+        .containsExactly("privacy: {protect: record, epsilon: 3, delta: 1.0e-6}");
     submit(
         Submission.read(plan.alternatives().get(0).body().getBytes(StandardCharsets.UTF_8), "it")
             .job(),
         2);
     completes("job");
     assertThat(trainedBy("job")).containsExactly("a", "b");
+  }
+
+  @Test
+  void aRealSiteNamesNoColumnThatChangesForUnderTenPersons() throws Exception {
+    cases.put("a", 50);
+    assertThat(plan(1, "").notes()).singleElement().asString().contains("is merged there");
+    assertThat(said).flatMap(message -> message.getCheckAnswer().getMergedColumnsList()).isEmpty();
   }
 
   @Test

@@ -17,7 +17,8 @@ public final class HeadSumsReview {
   public static List<String> sentences(JobSpec job, Release sums) {
     boolean noisy = sums.payload().hasNoise();
     return List.of(
-        Disclosure.of(sums.payload()).text(),
+        Disclosure.of(sums.payload()).text()
+            + (Trait.POOLED_CELLS.holdsFor(job) ? " " + Disclosure.POOLED_COUNTS.text() : ""),
         String.format(
             Locale.ROOT,
             "These %s sums leave in each of %s%,d exchanges, with up to %,d bytes each.",

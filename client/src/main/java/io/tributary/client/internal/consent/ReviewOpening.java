@@ -91,10 +91,7 @@ public final class ReviewOpening {
       if (job.data().heldOutShare() == 1) {
         sentences.add("All of this site's records are its validation set.");
       }
-      sentences.addAll(
-          program.has(Trait.POOLED_CELLS)
-              ? List.of(Disclosure.POOLED_COUNTS.text())
-              : ofEvaluations(job, leaving));
+      sentences.addAll(program.has(Trait.POOLED_CELLS) ? List.of() : ofEvaluations(job, leaving));
       if (job.protectsRecords()) {
         sentences.add(
             "This site adds noise, which limits what the job reveals of any one record (differential privacy, epsilon %s, delta %s). The number of records is not protected."

@@ -46,17 +46,21 @@ public record CheckAnswers(JobSpec job, SitePolicy policy, Supplier<Optional<Sit
             ? DataChecks.checkedPrivately(
                 null, 0, job, policy, training, trainer, new MemoryStorage(null).account(site))
             : DataChecks.checkedPlainly(null, job, policy, training, trainer, ReleaseGate.NONE);
-    return new CheckAnswers(
-            job,
-            policy,
-            () ->
-                Optional.of(data)
-                    .filter(
-                        any ->
-                            !job.protectsRecords()
-                                && PolicyChecks.objectionToModel(policy, job).isEmpty()))
-        .of(checked, wantsValues, ReleaseGate.NONE)
-        .build();
+    CheckAnswer.Builder answer =
+        new CheckAnswers(
+                job,
+                policy,
+                () ->
+                    Optional.of(data)
+                        .filter(
+                            any ->
+                                !job.protectsRecords()
+                                    && PolicyChecks.objectionToModel(policy, job).isEmpty()))
+            .of(checked, wantsValues, ReleaseGate.NONE);
+    // Whoever simulates has the data, and may hear what a real site keeps to itself.
+    DataFindings.coarseRows(job, data, policy.leastCell())
+        .ifPresent(rows -> answer.addAllMergedColumns(rows.mergedCategories()));
+    return answer.build();
   }
 
   CheckAnswer.Builder of(Checked checked, boolean wantsValues, ReleaseGate gate) {

@@ -34,7 +34,7 @@ record Alternatives(Submission job, Facts facts, Function<Submission, Plan.Decid
           .ifPresent(found::add);
       if (job.job().privacy() == null) {
         tried(
-                "Add noise, with epsilon 3",
+                "Use differential privacy at epsilon 3, with only the file's categories",
                 "privacy",
                 "{protect: record, epsilon: 3, delta: 1.0e-6}")
             .ifPresent(found::add);

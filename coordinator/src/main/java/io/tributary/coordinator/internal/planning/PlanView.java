@@ -8,7 +8,9 @@ import io.tributary.common.base.Submission;
 import io.tributary.common.exchange.PrivateOutlook;
 import io.tributary.common.history.PlanNote;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.keys.SiteValues;
 import io.tributary.common.model.KebabCase;
+import io.tributary.common.program.Trait;
 import io.tributary.common.wire.SiteCheck;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -74,6 +76,13 @@ public record PlanView(
     warnings.addAll(
         JobMethod.warnings(
             submitted.stated().orElseGet(() -> StatedJob.copyOf(job)), job, outline.notes()));
+    if (Trait.EXACT_TABLE_MODEL.holdsFor(job)
+        && !Trait.POOLED_CELLS.holdsFor(job)
+        && outline.notes().stream().noneMatch(note -> note.kind() == PlanNote.Kind.MERGED)
+        && SiteValues.hasOpenCategory(job)) {
+      notes.add(
+          "A value that fewer than policy.least-cell persons of a site have is merged there, and may lose its effect. `tributary client data --job` shows that at each site.");
+    }
     List<Long> records =
         checks.values().stream().map(SiteCheck::usableRows).filter(Objects::nonNull).toList();
     // A site that is away, or that waits for its steward, may be large.

@@ -64,7 +64,9 @@ final class SmallSites {
                       .ifPresent(why -> reasons.put(site, why)));
       notes.notPooled(
           reasons.isEmpty()
-              ? "it needs a quorum of at least three sites, and a job of one round"
+              ? draft.rounds() == 1
+                  ? "it needs a quorum of at least three sites"
+                  : "it needs a job of one round"
               : "not all sites take it (" + Attendance.listed(reasons) + ")");
       return Optional.empty();
     }

@@ -349,7 +349,11 @@ public final class JobFigures {
         JobMasks.members(ledger, row)
             .map(
                 members ->
-                    "the coordinator sees only sums of at least %d updates; it takes %d of the committee (%s) to reveal a sum. Weights, metrics and evaluations are not hidden"
+                    "the coordinator sees only sums of at least %d updates; it takes %d of the committee (%s) to reveal a sum"
+                        .concat(
+                            Trait.POOLED_CELLS.holdsFor(job)
+                                ? ""
+                                : ". Weights, metrics and evaluations are not hidden")
                         .formatted(
                             job.round().quorum(),
                             members.threshold(),

@@ -271,7 +271,7 @@ public final class JobHistories {
       values.put(name + "_upper_95", noisy.interval().upper());
     }
     values.values().removeIf(value -> value == null || !Double.isFinite(value));
-    long sites = scored.sites().stream().filter(site -> site.loss() != null).count();
+    long sites = scored.sites().stream().filter(ScoredSites::counts).count();
     return new TrainingJob.Evaluation(
         job.spec().evaluatesOnTest() ? 0 : (int) sites,
         scored.exampleCount(),

@@ -1,5 +1,6 @@
 package io.tributary.coordinator.internal.views;
 
+import io.tributary.common.exchange.SummedScores;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.round.Attendance;
@@ -24,12 +25,13 @@ public record ScoredSites(List<String> covered, List<String> others) {
       others.addAll(job.missingSites().keySet());
     }
     List<String> covered =
-        score.sites().stream()
-            .filter(site -> site.loss() != null)
-            .map(RoundRecord.SiteLoss::site)
-            .toList();
+        score.sites().stream().filter(ScoredSites::counts).map(RoundRecord.SiteLoss::site).toList();
     covered.forEach(others::remove);
     return new ScoredSites(covered, List.copyOf(others));
+  }
+
+  public static boolean counts(RoundRecord.SiteLoss site) {
+    return site.loss() != null || site.state().equals(SummedScores.STATE);
   }
 
   public int total() {

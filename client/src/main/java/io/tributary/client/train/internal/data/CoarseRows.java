@@ -2,6 +2,7 @@ package io.tributary.client.train.internal.data;
 
 import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.client.data.internal.tables.PersonCount;
+import io.tributary.common.model.Feature;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.training.table.ScaledRows;
@@ -154,6 +155,18 @@ public final class CoarseRows {
     return IntStream.rangeClosed(0, columns.size())
         .filter(f -> f < columns.size() ? changed[f].isEnough() : !smallClasses.isEmpty())
         .mapToObj(f -> f < columns.size() ? model.features().get(f).name() : model.label().name())
+        .toList();
+  }
+
+  /**
+   * Names the categories with a merged value, which loses its effect. It is for the data's owner.
+   */
+  public List<String> mergedCategories() {
+    return IntStream.range(0, columns.size())
+        .filter(f -> columns.get(f).merges())
+        .mapToObj(model.features()::get)
+        .filter(Feature::categorical)
+        .map(Feature::name)
         .toList();
   }
 
