@@ -50,7 +50,7 @@ final class HelpGroups {
   private static final List<Group> SIMULATE =
       List.of(
           new Group("Job, data and result", "--job --data --out --test --compare --output"),
-          new Group("Sites", "--sites --site-column --partition --dropout"),
+          new Group("Sites", "--sites --site-column --partition --policy --dropout"),
           new Group("Training", "--rounds --cohort --quorum --seed --initial-weights --masks"),
           TEXTS,
           MAPPING,
