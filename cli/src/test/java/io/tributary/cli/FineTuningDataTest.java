@@ -90,18 +90,22 @@ class FineTuningDataTest {
 
   @Test
   @Tag("slow")
-  void theContextFollowsTheDataUnlessTheJobIsPrivate() throws IOException {
+  void theContextFollowsTheDataUnlessTheSitesAreLikeRealOnesOrTheJobIsPrivate() throws IOException {
     conversations("long ".repeat(120) + ",ok,true\n");
     job("from: tiny", "");
-    assertThat(work.run(0, SIMULATE + "run"))
+    assertThat(work.run(0, SIMULATE + "real"))
+        .contains(
+            "state model.context-length: 1024", "1 of 31 conversations are cut off at 256 tokens");
+    assertThat(work.run(0, SIMULATE + "run --policy none"))
         .contains("model.context-length: 1024")
         .doesNotContain("cut off");
-    assertThat(work.run(0, SIMULATE + "run")).contains("completed");
+    assertThat(work.run(0, SIMULATE + "run --policy none")).contains("completed");
     assertThat(modelOf("run").path("context-length").asInt()).isEqualTo(1024);
     job("from: tiny", ", privacy: {protect: none}");
-    assertThat(work.run(0, SIMULATE + "stated")).contains("model.context-length: 1024");
+    assertThat(work.run(0, SIMULATE + "stated --policy none"))
+        .contains("model.context-length: 1024");
     job("from: tiny", PRIVATE);
-    assertThat(work.run(0, SIMULATE + "private"))
+    assertThat(work.run(0, SIMULATE + "private --policy none"))
         .contains("1 of 31 conversations are cut off at 256 tokens");
   }
 

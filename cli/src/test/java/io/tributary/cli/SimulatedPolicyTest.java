@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -134,6 +136,28 @@ class SimulatedPolicyTest {
         JOB.replace("privacy: {masked: false}", "")
             .replaceAll("(values: .*)]", "$1, other], unseen: other"));
     assertThat(contributors("")).isEqualTo(3);
+  }
+
+  @Test
+  void aClassThatIsSmallEvenInTheTotalsStaysImprobableAndPredictNamesIt() throws IOException {
+    files.write(
+        "job.yaml",
+        JOB.replace("privacy: {masked: false}", "")
+            .replace("classes: [n, y]", "classes: [n, y, dead]"));
+    Files.writeString(
+        files.directory().resolve("sites/north.csv"),
+        "50,main,n,dead\n".repeat(6),
+        StandardOpenOption.APPEND);
+    files.write("new.csv", "age,ward,rare\n50,main,n\n");
+    files.run(0, RUN + " --out ~run");
+    assertThat(files.run(0, "predict --model ~run --data ~new.csv --out ~answers.csv"))
+        .contains("has not learned");
+    List<List<String>> rows =
+        Files.readAllLines(files.directory().resolve("answers.csv")).stream()
+            .map(line -> List.of(line.split(",", -1)))
+            .toList();
+    assertThat(Double.parseDouble(rows.get(1).get(rows.get(0).indexOf("probability of dead"))))
+        .isLessThan(0.03);
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.tributary.cli.job;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import io.tributary.common.base.Submission;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.Json;
@@ -62,12 +63,21 @@ final class AskedPlans {
           return new Answers(answers);
         };
     Map<JobSpec, Answers> heard = new HashMap<>();
-    return PlanView.of(
-        Planner.planNow(
-            new Submission(known, from(known, choices)),
-            heard.computeIfAbsent(known, check).bySite().keySet(),
-            asked -> heard.computeIfAbsent(asked, check)),
-        job);
+    PlanView plan =
+        PlanView.of(
+            Planner.planNow(
+                new Submission(known, from(known, choices)),
+                heard.computeIfAbsent(known, check).bySite().keySet(),
+                asked -> heard.computeIfAbsent(asked, check)),
+            job);
+    if (!job.openKeys().contains(Submission.QUORUM)) {
+      return plan;
+    }
+    // That coordinator fits the quorum to the willing sites when the job starts.
+    return Kinds.with(
+        Kinds.with(plan, "quorum", job.minSites()),
+        "outcome",
+        plan.accepting().size() >= job.minSites() ? PlanView.Outcome.RUN : plan.outcome());
   }
 
   private static List<JobSpec> from(JobSpec first, List<JobSpec> choices) {

@@ -137,7 +137,7 @@ public record PlanNote(
           case VALUES_ADDED ->
               "The job takes further common values of %s from %s.".formatted(listed(keys), who);
           case VALUES_LACKING ->
-              "The job lacks common values of %s at %s, because they do not fit into it, or a site accepts only the job as it is. You can try adding them to its file%s."
+              "The job lacks common values of %s at %s, because they do not fit into it, or a site is older or has approved the job without them. To see which, add them to its file and check it%s."
                   .formatted(listed(keys), who, why);
           case PROSE ->
               "The job makes a few long rounds in place of balanced ones, because the texts are prose at every site that tells. If answers must be exact, state rounds: 20.";
@@ -155,6 +155,9 @@ public record PlanNote(
           case OTHER ->
               Objects.requireNonNullElse(reason, "The job's plan has a note of another release.");
         };
+    if (keys.contains("data.label.link") || keys.contains("analysis.trees.non-negative")) {
+      text += " Predictions may be negative.";
+    }
     return OneLine.of(cost == null ? text : text + " " + cost.text, Integer.MAX_VALUE);
   }
 

@@ -9,6 +9,7 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.internal.data.CommonValues;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.keys.SiteValues;
 import io.tributary.common.wire.SiteCheck;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
@@ -92,8 +93,7 @@ public final class ReleaseGate {
     Map<String, List<String>> values =
         new TreeMap<>(
             CommonValues.of(job, data, Math.max(SiteCheck.LEAST_COUNT, policy.leastCell())));
-    String label =
-        job.analysis() == null ? job.data().label().name() : job.analysis().outcome().name();
+    String label = SiteValues.label(job);
     if (Boolean.FALSE.equals(policy.sendLabels())) {
       values.remove(label);
     }

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -156,9 +157,16 @@ public final class Planner {
     if (values.isEmpty()) {
       return job;
     }
-    Submission grown = job.mapped(each -> SiteValues.added(each, values));
-    boolean taken = before.holdFor(askDraft(grown));
-    Answers left = taken ? askDraft(grown) : before;
+    // An older site may take further values for another coding. A lacking class costs a whole site.
+    Map<String, List<String>> classes = new TreeMap<>(values);
+    classes.keySet().retainAll(Set.of(SiteValues.label(job.job())));
+    Submission grown =
+        Stream.of(values, classes)
+            .map(more -> job.mapped(each -> SiteValues.added(each, more)))
+            .filter(other -> before.holdFor(askDraft(other)))
+            .findFirst()
+            .orElse(job);
+    Answers left = askDraft(grown);
     Predicate<SiteAnswer> names = answer -> !answer.values().isEmpty();
     List<String> added =
         values.keySet().stream().filter(column -> !left.values().containsKey(column)).toList();
@@ -172,7 +180,7 @@ public final class Planner {
           List.copyOf(left.values().keySet()),
           OneLine.of(Json.of(left.values()), 2_000));
     }
-    return taken ? grown : job;
+    return grown;
   }
 
   /** Fits open rounds to the largest site, unless a site accepts only the job as it is. */

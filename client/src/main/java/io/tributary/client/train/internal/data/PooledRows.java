@@ -9,6 +9,7 @@ import io.tributary.training.Evaluation;
 import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.TableEngine;
 import io.tributary.training.table.TableSums;
+import java.util.BitSet;
 import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 
@@ -44,7 +45,7 @@ public final class PooledRows {
         .exact(
             weights,
             training.rows(),
-            training.smallClasses(),
+            new BitSet(), // a class that is small in the totals is rare, so it stays in the softmax
             validation,
             census,
             done -> progress.accept(done, total));

@@ -34,6 +34,10 @@ public final class SiteValues {
             : job.data().features() != null && !job.data().features().isEmpty());
   }
 
+  public static String label(JobSpec job) {
+    return job.analysis() == null ? job.data().label().name() : job.analysis().outcome().name();
+  }
+
   /** Whether a job has a category that takes values which it does not list. */
   public static boolean hasOpenCategory(JobSpec job) {
     return JobKeys.of(job).findValue("unseen") != null;
