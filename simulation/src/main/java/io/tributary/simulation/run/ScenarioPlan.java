@@ -13,6 +13,7 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.PooledState;
 import io.tributary.common.exchange.Stage;
+import io.tributary.common.history.PlanNote;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.internal.ValidationJob;
@@ -133,8 +134,13 @@ record ScenarioPlan(
     SitePolicy none = SiteTerms.NONE.policy();
     if (begun.isPresent() || !Planner.mayChange(job)) {
       JobSpec kept = begun.orElse(job.job());
+      Optional<Submission> onProse = prose.filter(any -> !BalancedRounds.areIn(kept));
+      onProse.ifPresent(
+          any ->
+              listener.note(
+                  PlanNote.of(PlanNote.Kind.PROSE, List.of(), List.of(), null, null).text()));
       return new Planned(
-          prose.filter(any -> !BalancedRounds.areIn(kept)).orElse(job).withRoundsOf(kept).job(),
+          onProse.orElse(job).withRoundsOf(kept).job(),
           new SiteTerms(asked, none, Set.of(), List.of()));
     }
     Map<SiteName, CheckAnswer> answers = new HashMap<>();
