@@ -276,7 +276,11 @@ class GovernanceTest extends ExampleFederation {
       run(3, command + as + "eve");
       run(0, command + as + "ada");
     }
-    assertThat(audit("coordinator", "asked operator")).hasSize(7);
+    assertThat(audit("coordinator", "asked operator"))
+        .hasSize(8)
+        .first()
+        .asString()
+        .contains("POST /v1/plan");
     assertThat(audit("coordinator", "was-refused bob")).isNotEmpty();
     run(0, "job show patients" + as + "bob");
     run(0, "audit verify" + as + "bob");

@@ -234,11 +234,11 @@ class SolvedTableJobTest extends VirtualFederation {
   }
 
   @Test
-  void aJobGoesOnWithoutASiteThatIsTooSmallForExactSums() {
+  void anUnmaskedJobGoesOnWithoutASiteThatIsTooSmallForExactSums() {
     deployed = true;
     leastCell = 10;
     sizes.put("c", 24);
-    complete(job(TWO, ""), 3);
+    complete(job(TWO, "privacy: {masked: false}"), 3);
     assertThat(Exchanges.areIn(row().spec())).isTrue();
     assertThat(ledger.contributors(row().runId()))
         .map(Object::toString)
@@ -247,11 +247,11 @@ class SolvedTableJobTest extends VirtualFederation {
   }
 
   @Test
-  void aJobThatNeedsSuchASiteTrainsItsModelAndSaysSo() {
+  void anUnmaskedJobThatNeedsSuchASiteTrainsItsModelAndSaysSo() {
     deployed = true;
     leastCell = 10;
     sizes.put("c", 24);
-    complete(job(TWO, "round: {cohort: 3}"), 3);
+    complete(job(TWO, "round: {cohort: 3}\nprivacy: {masked: false}"), 3);
     assertThat(Exchanges.areIn(row().spec())).isFalse();
     assertThat(ledger.contributors(row().runId())).hasSize(3);
     assertThat(logged()).contains("in place of solving it", "for exact sums: c.");
