@@ -26,6 +26,7 @@ class TextTasksOracleIT {
   @TempDir Path directory;
 
   @Test
+  @Tag("release")
   void scoresOverSitesAreThoseOfThePooledValidationSets() throws Exception {
     assumeTrue(
         PYTHON != null,

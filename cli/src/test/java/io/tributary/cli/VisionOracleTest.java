@@ -85,6 +85,7 @@ class VisionOracleTest {
   }
 
   @Test
+  @Tag("release")
   void bothBackEndsAndPyTorchAgreeWithTransformers() throws Exception {
     for (Engine engine : Engine.values()) {
       for (String tiny : List.of(ImageSites.VIT, ImageSites.DINOV2)) {

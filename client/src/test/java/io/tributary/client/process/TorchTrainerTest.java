@@ -223,6 +223,7 @@ class TorchTrainerTest {
   }
 
   @Test
+  @Tag("release")
   void gradientsOfEachPresetWithEachTuningAreThoseOfTheReference() {
     requireSameGradients(job("model: {preset: cnn}", PICTURES, GRADIENT));
     for (String preset : List.of("shakespeare-tiny", "llama-tiny", "bert-minilm")) {

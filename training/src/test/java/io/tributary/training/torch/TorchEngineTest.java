@@ -190,6 +190,7 @@ class TorchEngineTest {
     "distilbert, freeze-a: true, number by mean",
     "distilbert, kind: full, class by first"
   })
+  @Tag("release")
   void anotherArchitectureIsExportedWithTheLossAndGradientThatItHasHere(
       String type, String tuning, String task, @TempDir Path out) throws IOException {
     TransformerConfig config = model(type, tuning, task);
