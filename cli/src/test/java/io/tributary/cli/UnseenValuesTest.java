@@ -55,7 +55,7 @@ class UnseenValuesTest {
   private List<String> answers(int exitCode) {
     return here.run(exitCode, "predict --model ~run --data ~new.csv")
         .lines()
-        .filter(line -> !line.startsWith("warning"))
+        .filter(line -> !line.startsWith("warning") && !line.startsWith("note: "))
         .toList();
   }
 
