@@ -62,12 +62,11 @@ import java.util.Objects;
 public record SitePolicy(
     Long maxModelBytes,
     Long maxStepsPerTask,
-    // A stated false forbids more than the default, so this and repeatMasked print only if true.
-    @JsonInclude(JsonInclude.Include.NON_DEFAULT) Boolean oneClass,
+    Boolean oneClass,
     List<String> columns,
     String trustedSites,
     Integer leastSum,
-    @JsonInclude(JsonInclude.Include.NON_DEFAULT) Boolean repeatMasked,
+    Boolean repeatMasked,
     List<String> jobs,
     List<String> models,
     Integer maxRounds,
@@ -81,7 +80,8 @@ public record SitePolicy(
     Boolean statistics,
     Integer leastCell,
     List<AnalysisRules.Method> analyses,
-    Boolean pooledCells,
+    // Without this key, a printed `one-class: false` would read as a stated one.
+    @JsonInclude(JsonInclude.Include.ALWAYS) Boolean pooledCells,
     Boolean unmaskedHistograms,
     Long maxBaseBytes,
     Boolean refuseSimilarRows,

@@ -130,7 +130,7 @@ public final class PolicyChecks {
     boolean forbids =
         (keys.hasNonNull("one-class") && !policy.oneClass())
             || (keys.hasNonNull("repeat-masked") && !policy.repeatMasked());
-    return forbids && policy.pooledCells() == null
+    return forbids && !keys.has("pooled-cells")
         ? Kinds.with(policy, "pooled-cells", false)
         : policy;
   }
