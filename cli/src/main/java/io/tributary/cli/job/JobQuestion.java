@@ -37,7 +37,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -152,13 +154,35 @@ abstract class JobQuestion extends CoordinatorQuestion {
     }
     JobTexts.unknownSites(err(), job);
     if (!waiting.wanted) {
-      printNotes(job);
-      return tell(job, JobTexts::line);
+      JobView planned = planned(job);
+      printNotes(planned);
+      return tell(planned, JobTexts::line);
     }
     JobTexts.line(err(), job);
     JobWatch watch = watch(job.job());
     watch.told.addAll(told);
     return conclude(watch, watch.await(job, timeout));
+  }
+
+  /**
+   * Waits out the moment in which a job that is next asks its sites, because "queued" would
+   * mislead.
+   */
+  private JobView planned(JobView submitted) {
+    JobView job = submitted;
+    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(8);
+    try {
+      while (JobViews.state(job) == ShownState.QUEUED
+          && JobViews.ASKS_SITES.equals(job.reason())
+          && System.nanoTime() - end < 0) {
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
+        job = jobs().job(job.job()).job();
+      }
+    } catch (UserErrorException e) {
+      LoggerFactory.getLogger(JobQuestion.class)
+          .debug("the job was taken, but its state is not known", e);
+    }
+    return job;
   }
 
   private void printNotes(JobView job) {

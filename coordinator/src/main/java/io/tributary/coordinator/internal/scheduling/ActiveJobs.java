@@ -24,6 +24,7 @@ import io.tributary.coordinator.CoordinatorCore;
 import io.tributary.coordinator.internal.sites.BaseSender;
 import io.tributary.coordinator.internal.sites.ConnectedSites;
 import io.tributary.coordinator.internal.sites.SiteVersion;
+import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.Hold;
 import io.tributary.coordinator.job.JobMasks;
 import io.tributary.coordinator.job.JobRunner;
@@ -226,7 +227,7 @@ final class ActiveJobs {
     /** Why it does not advance, if it waits for sites or for its slot. */
     Optional<String> cause() {
       if (starting) {
-        return Optional.of("asks its sites");
+        return Optional.of(JobViews.ASKS_SITES);
       }
       return wait.cause()
           .or(runner::delay)

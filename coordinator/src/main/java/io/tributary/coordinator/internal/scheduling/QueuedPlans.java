@@ -11,6 +11,7 @@ import io.tributary.coordinator.internal.planning.Plan;
 import io.tributary.coordinator.internal.planning.Planner;
 import io.tributary.coordinator.internal.planning.StartWait;
 import io.tributary.coordinator.internal.sites.ConnectedSites;
+import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.Timer;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
@@ -172,7 +173,7 @@ final class QueuedPlans {
                   soFar.answers.put(question, answers);
                   Runnable unusedCancel = timer.schedule(timer.nowMillis(), lookAgain);
                 });
-    return "asks its sites";
+    return JobViews.ASKS_SITES;
   }
 
   private String await(JobRow row, Submission job, Pending soFar, Plan.Wait wait) {

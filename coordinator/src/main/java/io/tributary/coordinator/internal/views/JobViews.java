@@ -55,6 +55,9 @@ import java.util.stream.Stream;
  * may be asked.
  */
 public final class JobViews {
+  /** The reason of a job while its sites say whether they can take part. */
+  public static final String ASKS_SITES = "asks its sites";
+
   /** Most jobs in a list: the newest. */
   static final int MAX_LISTED = 1_000;
 
