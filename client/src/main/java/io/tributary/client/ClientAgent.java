@@ -21,6 +21,7 @@ import io.tributary.common.page.PageServer;
 import io.tributary.common.runtime.Daemons;
 import io.tributary.common.store.HomeLock;
 import io.tributary.common.store.Sha256;
+import io.tributary.common.system.HostLibraries;
 import io.tributary.common.time.Durations;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.tls.TlsMaterial;
@@ -167,6 +168,7 @@ public final class ClientAgent implements AutoCloseable {
    */
   static ClientAgent open(
       SiteConfig config, AgentOptions options, Optional<ExecutorService> shared) {
+    HostLibraries.requireForSite();
     TlsMaterial identity = config.tls().load(options.clock());
     int threads = SiteHome.threads(config.homePath(), config.training());
     LocalTrainer trainer =

@@ -11,6 +11,7 @@ import io.tributary.common.config.HttpsConfig;
 import io.tributary.common.config.SignOnConfig;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.page.Https;
+import io.tributary.common.system.HostLibraries;
 import io.tributary.common.tls.CertificateFiles;
 import io.tributary.common.tls.CertificateRole;
 import io.tributary.common.tls.Certificates;
@@ -455,6 +456,7 @@ public record CoordinatorConfig(
    * @throws io.tributary.common.config.UserErrorException naming file, key, value and what to do
    */
   public static CoordinatorConfig read(Path file) {
+    HostLibraries.requireForCoordinator();
     Path folder = file.toAbsolutePath().getParent();
     CoordinatorConfig stated = ConfigReader.readYaml(file, CoordinatorConfig.class);
     try {

@@ -14,6 +14,7 @@ import io.tributary.common.receipts.CertifiedVerifier;
 import io.tributary.common.receipts.Ed25519ReceiptSigner;
 import io.tributary.common.runtime.Daemons;
 import io.tributary.common.store.CrashPoint;
+import io.tributary.common.system.HostLibraries;
 import io.tributary.common.time.Durations;
 import io.tributary.common.tls.CertificateFiles;
 import io.tributary.common.tls.CertificateRole;
@@ -284,6 +285,7 @@ public final class CoordinatorServer implements AutoCloseable {
 
   static CoordinatorServer start(
       CoordinatorConfig config, StartOptions options, Clock clock, Membership.Mode mode) {
+    HostLibraries.requireForCoordinator();
     try {
       return new CoordinatorServer(config, options, clock, mode);
     } catch (IOException e) {

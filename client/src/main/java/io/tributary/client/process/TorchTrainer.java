@@ -23,6 +23,7 @@ import io.tributary.common.model.PositionRules;
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.runtime.Logs;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.wire.SiteCheck;
@@ -101,7 +102,7 @@ public final class TorchTrainer implements LocalTrainer {
     try {
       LOG.info("package={} sha256={}", PACKAGE, digest());
       EngineChoice choice = EngineChoice.of(rules, cards, trials);
-      LOG.atLevel(choice.amiss() ? Level.WARN : Level.INFO).log("engine={}", choice.words());
+      Logs.at(LOG, choice.amiss() ? Level.WARN : Level.INFO, "engine={}", choice.words());
       Path exchange = trainers.resolve(NAME).toAbsolutePath();
       return choice.device() == null
           ? own

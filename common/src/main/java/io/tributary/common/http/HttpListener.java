@@ -6,15 +6,13 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.codec.http.HttpServerExpectContinueHandler;
 import io.netty.handler.ssl.SslContext;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import io.tributary.common.runtime.Daemons;
+import io.tributary.common.runtime.EventLoops;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -48,9 +46,7 @@ public final class HttpListener implements AutoCloseable {
   /** A sign-in provider may send a browser back with a code of several thousand characters. */
   static final int MAX_LINE_BYTES = 16 << 10;
 
-  private final EventLoopGroup loop =
-      new MultiThreadIoEventLoopGroup(
-          1, new DefaultThreadFactory("page-io", true), NioIoHandler.newFactory());
+  private final EventLoopGroup loop = EventLoops.named("page-io", 1);
   private final ThreadPoolExecutor threads =
       new ThreadPoolExecutor(
           THREADS,

@@ -57,6 +57,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A {@link NotSignedInException} refuses this sign-in. Any other {@link IOException} says that
  * the provider cannot be used.
  */
+@SuppressWarnings("deprecation") // Spring Security 6 brings a Nimbus without the newer names.
 final class Provider {
   /** Only public keys sign: neither {@code none} nor an HMAC counts. */
   private static final Set<JWSAlgorithm> ALGORITHMS =
@@ -176,15 +177,15 @@ final class Provider {
     AuthorizationCodeGrant grant =
         new AuthorizationCodeGrant(
             new AuthorizationCode(code), redirect, new CodeVerifier(attempt.verifier()));
-    TokenRequest.Builder request =
+    TokenRequest request =
         secret == null
-            ? new TokenRequest.Builder(endpoint, client, grant)
-            : new TokenRequest.Builder(endpoint, login(description, new Secret(secret)), grant);
-    HTTPResponse response = send(request.build().toHTTPRequest());
+            ? new TokenRequest(endpoint, client, grant)
+            : new TokenRequest(endpoint, login(description, new Secret(secret)), grant);
+    HTTPResponse response = send(request.toHTTPRequest());
     // Neither the answer nor the parser's words are quoted: they may hold a token or the secret.
     if (!response.indicatesSuccess()) {
       String error = Objects.toString(ErrorObject.parse(response).getCode(), "");
-      String number = errorNumber(Objects.toString(response.getBody(), ""));
+      String number = errorNumber(Objects.toString(response.getContent(), ""));
       if (error.equals("invalid_grant")) {
         throw refusal(
             "the provider does not accept the code (invalid_grant): sign in again" + number);
@@ -271,7 +272,7 @@ final class Provider {
       throw unusable(
           quote(request.getURI().toString()) + " answers with HTTP " + response.getStatusCode());
     }
-    return response.getBody();
+    return response.getContent();
   }
 
   private HTTPResponse send(HTTPRequest request) throws IOException {

@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  * Sends Nimbus's requests, with bounds on time and size that its own sender lacks. It follows no
  * redirect, which could carry the client's secret elsewhere.
  */
+@SuppressWarnings("deprecation") // Spring Security 6 brings a Nimbus without the newer names.
 final class ProviderHttp {
   static final int MAX_BYTES = 512 << 10;
 
@@ -73,7 +74,11 @@ final class ProviderHttp {
         "sign-on-request",
         () -> {
           try {
-            HTTPResponse response = exchange(connection, request.getBody(), answer);
+            HTTPResponse response =
+                exchange(
+                    connection,
+                    request.getMethod() == HTTPRequest.Method.POST ? request.getQuery() : null,
+                    answer);
             connection.disconnect();
             answer.complete(response);
           } catch (IOException | RuntimeException e) { // a connection that is cut may throw either
@@ -115,7 +120,7 @@ final class ProviderHttp {
         throw new IOException("its answer has more than " + MAX_BYTES + " bytes");
       }
     }
-    response.setBody(received.toString(StandardCharsets.UTF_8));
+    response.setContent(received.toString(StandardCharsets.UTF_8));
     return response;
   }
 

@@ -142,9 +142,13 @@ public final class TlsContexts {
 
   /** The group of a session's key exchange. */
   public static String group(SSLSession session) {
-    return session instanceof OpenSslSession open
-        ? open.getNamedGroup()
-        : "not told by the JDK's TLS";
+    try {
+      return session instanceof OpenSslSession open
+          ? open.getNamedGroup()
+          : "not told by the JDK's TLS";
+    } catch (NoSuchMethodError olderNetty) {
+      return "not told by this version of Netty";
+    }
   }
 
   /** Makes the first handler of an accepted connection. */

@@ -5,8 +5,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.buffer.UnpooledDirectByteBuf;
-import io.netty.util.internal.CleanableDirectBuffer;
-import io.netty.util.internal.PlatformDependent;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 
@@ -36,10 +34,14 @@ final class FrameBuffers extends AbstractByteBufAllocator {
   /** Bytes that are kept for later at most. */
   private static final int MAX_KEPT_BYTES = 8 << 20;
 
+  /** A kept buffer is no leak, so only the frames on it are tracked. */
+  private static final ByteBufAllocator MEMORY =
+      new UnpooledByteBufAllocator(true, /* disableLeakDetector= */ true);
+
   /** The one of this process. */
   static final FrameBuffers SHARED = new FrameBuffers(MAX_KEPT_BYTES / FRAME_BYTES);
 
-  private final BlockingQueue<CleanableDirectBuffer> kept;
+  private final BlockingQueue<ByteBuf> kept;
 
   FrameBuffers(int maxKept) {
     super(true);
@@ -65,9 +67,9 @@ final class FrameBuffers extends AbstractByteBufAllocator {
     if (bytes < SMALLEST_BYTES || bytes > FRAME_BYTES) {
       return ByteBufAllocator.DEFAULT.directBuffer(bytes, maxBytes);
     }
-    CleanableDirectBuffer memory = kept.poll();
+    ByteBuf memory = kept.poll();
     return toLeakAwareBuffer(
-        new FrameBuffer(memory == null ? PlatformDependent.allocateDirect(FRAME_BYTES) : memory));
+        new FrameBuffer(memory == null ? MEMORY.directBuffer(FRAME_BYTES) : memory));
   }
 
   @Override
@@ -82,10 +84,10 @@ final class FrameBuffers extends AbstractByteBufAllocator {
 
   /** Gives its memory back with its last reference. */
   private final class FrameBuffer extends UnpooledDirectByteBuf {
-    private final CleanableDirectBuffer memory;
+    private final ByteBuf memory;
 
-    FrameBuffer(CleanableDirectBuffer memory) {
-      super(FrameBuffers.this, memory.buffer(), FRAME_BYTES);
+    FrameBuffer(ByteBuf memory) {
+      super(FrameBuffers.this, memory.nioBuffer(0, FRAME_BYTES), FRAME_BYTES);
       this.memory = memory;
       clear();
     }
@@ -94,7 +96,7 @@ final class FrameBuffers extends AbstractByteBufAllocator {
     protected void deallocate() {
       super.deallocate();
       if (!kept.offer(memory)) {
-        memory.clean();
+        memory.release();
       }
     }
   }

@@ -10,8 +10,6 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.proxy.HttpProxyHandler;
@@ -19,11 +17,11 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.resolver.DefaultAddressResolverGroup;
 import io.netty.resolver.NoopAddressResolverGroup;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.GenericFutureListener;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.page.PageServer;
+import io.tributary.common.runtime.EventLoops;
 import io.tributary.common.time.Durations;
 import io.tributary.common.tls.CertificateRole;
 import io.tributary.common.tls.OuterTls;
@@ -62,9 +60,7 @@ public final class WireClient implements AutoCloseable {
    */
   public WireClient(Clock clock) {
     this.clock = Objects.requireNonNull(clock, "clock");
-    this.group =
-        new MultiThreadIoEventLoopGroup(
-            1, new DefaultThreadFactory("wire-client", true), NioIoHandler.newFactory());
+    this.group = EventLoops.named("wire-client", 1);
   }
 
   /**

@@ -11,16 +11,15 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.RecvByteBufAllocator;
 import io.netty.channel.WriteBufferWaterMark;
-import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.page.PageServer;
+import io.tributary.common.runtime.EventLoops;
 import io.tributary.common.tls.PeerGate;
 import io.tributary.common.tls.PeerIdentity;
 import io.tributary.common.tls.SiteName;
@@ -39,6 +38,10 @@ import java.util.function.Function;
 
 /** The coordinator's end of the wire: accepts sites, and persons who ask the admin API. */
 public final class WireServer implements AutoCloseable {
+  @SuppressWarnings("deprecation") // Netty 4.1 has only this name.
+  private static final ChannelOption<RecvByteBufAllocator> READ_SIZES =
+      ChannelOption.RCVBUF_ALLOCATOR;
+
   /** Chunks are hashed and spooled on these threads; more than a few only cost memory. */
   private static final int MAX_IO_THREADS = 4;
 
@@ -84,9 +87,7 @@ public final class WireServer implements AutoCloseable {
     this.quota = new ConnectionQuota(limits);
     this.strangers = new StrangerLog(clock);
     int threads = Math.min(MAX_IO_THREADS, Runtime.getRuntime().availableProcessors());
-    this.group =
-        new MultiThreadIoEventLoopGroup(
-            threads, new DefaultThreadFactory("wire-server", true), NioIoHandler.newFactory());
+    this.group = EventLoops.named("wire-server", threads);
   }
 
   /**
@@ -149,7 +150,7 @@ public final class WireServer implements AutoCloseable {
             .option(ChannelOption.SO_REUSEADDR, true)
             .childOption(ChannelOption.ALLOCATOR, FrameBuffers.SHARED)
             .childOption(
-                ChannelOption.RECVBUF_ALLOCATOR,
+                READ_SIZES,
                 new AdaptiveRecvByteBufAllocator(
                     LEAST_READ_BYTES, LEAST_READ_BYTES, MAX_READ_BYTES))
             .childOption(ChannelOption.TCP_NODELAY, true)

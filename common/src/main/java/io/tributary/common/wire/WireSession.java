@@ -9,6 +9,7 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.Future;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.runtime.Logs;
 import io.tributary.common.time.Durations;
 import io.tributary.common.tls.PeerGate;
 import io.tributary.common.tls.PeerIdentity;
@@ -338,11 +339,12 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
     timer.cancel(false);
     outbound.close(new IOException(this + ": " + reason));
     if (agreement != null) {
-      LOG.atLevel(
-              refusing && endCode != RefusalCode.REFUSAL_CODE_SHUTTING_DOWN
-                  ? Level.WARN
-                  : Level.INFO)
-          .log("{}: disconnected: {}", this, reason);
+      Logs.at(
+          LOG,
+          refusing && endCode != RefusalCode.REFUSAL_CODE_SHUTTING_DOWN ? Level.WARN : Level.INFO,
+          "{}: disconnected: {}",
+          this,
+          reason);
       try {
         agreement.listener().closed(this, reason);
       } catch (RuntimeException e) {

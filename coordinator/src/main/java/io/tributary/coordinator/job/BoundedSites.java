@@ -7,6 +7,7 @@ import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.receipts.Pseudonyms;
 import io.tributary.common.receipts.StatementBodies;
 import io.tributary.common.receipts.StatementException;
+import io.tributary.common.runtime.Logs;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.v1.SignedStatement;
 import io.tributary.coordinator.ledger.JobRow;
@@ -82,12 +83,13 @@ public final class BoundedSites {
           if (!before.contains(site) && reason(site).isPresent()) {
             boolean halved =
                 streak.counted().weight() * streak.counted().factor() < streak.claimed() / 2.0;
-            LOG.atLevel(halved ? Level.WARN : Level.INFO)
-                .log(
-                    "job={} site={} {}. It is much larger than the others, has other data, or lies: see docs/reference/algorithms.md",
-                    job.runId(),
-                    site,
-                    streak.sentence());
+            Logs.at(
+                LOG,
+                halved ? Level.WARN : Level.INFO,
+                "job={} site={} {}. It is much larger than the others, has other data, or lies: see docs/reference/algorithms.md",
+                job.runId(),
+                site,
+                streak.sentence());
           }
         });
   }

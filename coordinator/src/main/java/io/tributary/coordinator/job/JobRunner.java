@@ -8,6 +8,7 @@ import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.program.RoundStep;
 import io.tributary.common.receipts.StatementException;
+import io.tributary.common.runtime.Logs;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.tls.SiteName;
@@ -620,8 +621,12 @@ public final class JobRunner {
         .solve()
         .ifPresent(
             solve ->
-                LOG.atLevel(solve.isAmiss() ? Level.WARN : Level.INFO)
-                    .log("job={} {}", context.runId(), solve.sentence()));
+                Logs.at(
+                    LOG,
+                    solve.isAmiss() ? Level.WARN : Level.INFO,
+                    "job={} {}",
+                    context.runId(),
+                    solve.sentence()));
     RoundResult result =
         model.solve().isPresent()
             ? RoundResult.of(context, model)

@@ -11,6 +11,7 @@ import io.tributary.common.masks.MaskedRound;
 import io.tributary.common.masks.MaskedSum;
 import io.tributary.common.masks.Members;
 import io.tributary.common.program.RoundStep;
+import io.tributary.common.runtime.Logs;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.time.Timeout;
 import io.tributary.common.tls.SiteName;
@@ -346,14 +347,15 @@ final class RoundDriver extends Phase {
     if (!step.state().label().equals(state.label())) {
       // The progress line shows the phases that every round passes.
       boolean usual = Set.of("collecting", "aggregating").contains(step.state().label());
-      LOG.atLevel(usual ? Level.DEBUG : Level.INFO)
-          .log(
-              "job={} round={} attempt={} {} -> {}",
-              context.runId(),
-              plan.round(),
-              step.state().attempt(),
-              state.label(),
-              step.state().label());
+      Logs.at(
+          LOG,
+          usual ? Level.DEBUG : Level.INFO,
+          "job={} round={} attempt={} {} -> {}",
+          context.runId(),
+          plan.round(),
+          step.state().attempt(),
+          state.label(),
+          step.state().label());
     }
     RoundState before = state;
     state = step.state();
@@ -451,13 +453,14 @@ final class RoundDriver extends Phase {
       if (attempt.modelDigest().isPresent()) {
         committed = attempt; // recorded after its evaluation
       } else {
-        LOG.atLevel(model.next().isExchange() ? Level.INFO : Level.WARN)
-            .log(
-                "job={} round={} attempt={} aborted: {}",
-                context.runId(),
-                plan.round(),
-                attempt.attempt(),
-                attempt.reason());
+        Logs.at(
+            LOG,
+            model.next().isExchange() ? Level.INFO : Level.WARN,
+            "job={} round={} attempt={} aborted: {}",
+            context.runId(),
+            plan.round(),
+            attempt.attempt(),
+            attempt.reason());
         history.aborted(model, attempt);
         if (pausing == null && !machine.hasLostSite(attempt.attempt(), attempt.tasks())) {
           pausing =

@@ -76,9 +76,7 @@ final class NativeSqlite {
     } catch (IOException e) {
       throw unusable(directory, e);
     } catch (Exception | LinkageError e) { // initialize() declares Exception
-      if (ours) {
-        System.clearProperty(DIRECTORY_PROPERTY);
-      }
+
       throw new UserErrorException(
           Kind.FAILED,
           "SQLite's library cannot be loaded from "
@@ -90,6 +88,10 @@ final class NativeSqlite {
               + DIRECTORY_PROPERTY
               + "=DIRECTORY",
           e);
+    } finally {
+      if (ours) {
+        System.clearProperty(DIRECTORY_PROPERTY);
+      }
     }
   }
 

@@ -110,6 +110,15 @@ public final class TorchRuntime implements AutoCloseable {
     if (closed) {
       throw failure.apply("it is stopping");
     }
+    if (!TorchRuntime.class
+        .getProtectionDomain()
+        .getCodeSource()
+        .getLocation()
+        .getProtocol()
+        .equals("file")) {
+      throw failure.apply(
+          "Python cannot read a jar within a jar: unpack the application's jar first");
+    }
     try {
       Path jar =
           Path.of(TorchRuntime.class.getProtectionDomain().getCodeSource().getLocation().toURI());

@@ -32,6 +32,7 @@ import io.tributary.common.exchange.Stage;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.receipts.Receipt;
 import io.tributary.common.receipts.StatementException;
+import io.tributary.common.runtime.Logs;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.tensor.Layout;
@@ -1097,10 +1098,10 @@ public final class ClientTasks {
     // for it: a simulation of many clients needed half as much memory again.
     dropped.state = new State.Over();
     if (last instanceof State.UpdateReady ready) {
-      LOG.atLevel(level).log("task={} update leaves the outbox: {}", dropped.id, reason);
+      Logs.at(LOG, level, "task={} update leaves the outbox: {}", dropped.id, reason);
       erase(ready.update());
     } else {
-      LOG.atLevel(level).log("task={} ended: {}", dropped.id, reason);
+      Logs.at(LOG, level, "task={} ended: {}", dropped.id, reason);
     }
   }
 
