@@ -20,8 +20,15 @@ public final class ComputeThreads {
   /** Takes the place of the process's number, on the threads that have one. */
   private static final ThreadLocal<Integer> OWN_COUNT = new ThreadLocal<>();
 
-  /** Whether OpenMP may have more than one thread for some caller. */
-  private static volatile boolean openMpSplits = !"1".equals(System.getenv("OMP_NUM_THREADS"));
+  /** OpenMP keeps a number for each thread, and only ND4J could read it. */
+  private static final ThreadLocal<Integer> OPEN_MP =
+      ThreadLocal.withInitial(
+          () -> {
+            String stated = System.getenv().getOrDefault("OMP_NUM_THREADS", "");
+            return stated.matches("[1-9]\\d{0,5}")
+                ? Integer.parseInt(stated)
+                : Runtime.getRuntime().availableProcessors();
+          });
 
   /** Whether OpenBLAS may have more than one thread. That number holds for the whole process. */
   private static volatile boolean blasSplits = true;
@@ -46,9 +53,7 @@ public final class ComputeThreads {
    */
   public static void use(int threads) {
     useInJava(threads);
-    if (threads > 1) {
-      openMpSplits = true;
-    }
+    OPEN_MP.set(threads);
     Nd4j.getEnvironment().setMaxThreads(threads);
     Nd4j.getEnvironment().setMaxMasterThreads(threads);
     NativeOps natives = NativeOpsHolder.getInstance().getDeviceNativeOps();
@@ -87,32 +92,9 @@ public final class ComputeThreads {
     OWN_COUNT.set(threads);
   }
 
-  /**
-   * Calls a library that uses OpenMP, and keeps it to the calling thread. Loads ND4J, which has the
-   * only way to say so, unless that holds anyway.
-   */
-  public static void alone(Runnable call) {
-    if (!openMpSplits) {
-      call.run();
-      return;
-    }
-    NativeOps natives = OpenMp.NATIVES;
-    int before = natives.ompGetMaxThreads();
-    natives.setOmpNumThreads(1);
-    try {
-      call.run();
-    } finally {
-      natives.setOmpNumThreads(before);
-    }
-  }
-
-  private static final class OpenMp {
-    static final NativeOps NATIVES = load();
-
-    private static NativeOps load() {
-      var unusedButLoaded = Nd4j.getEnvironment();
-      return NativeOpsHolder.getInstance().getDeviceNativeOps();
-    }
+  /** Returns the number that OpenMP has for the calling thread. */
+  public static int ofOpenMp() {
+    return OPEN_MP.get();
   }
 
   /** The number in use. */

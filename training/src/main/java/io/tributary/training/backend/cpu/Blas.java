@@ -44,6 +44,14 @@ enum Blas {
       }
     }
   },
+  /** Our own kernels, for a service that has neither library. */
+  KERNELS {
+    @Override
+    void multiply(Term term, boolean accumulate, Matrix c) {
+      RowwiseMatmuls.onThisThread(term, accumulate, c);
+    }
+  },
+
   /** Up to 256 rows it reads the factors where they lie, which saves a fifth of the time. */
   ONE_DNN {
     @Override

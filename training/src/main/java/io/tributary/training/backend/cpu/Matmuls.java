@@ -4,6 +4,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.training.backend.BackendKind;
 import io.tributary.training.backend.Transpose;
 import io.tributary.training.engine.ComputeThreads;
+import io.tributary.training.natives.PlatformSupport;
 import java.util.List;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -95,6 +96,9 @@ interface Matmuls {
       throw UserErrorException.failed(
           "in a CUDA build the back end cpu needs oneDNN, on Linux with AVX2: choose the back end"
               + " nd4j, or build without -Pcuda");
+    }
+    if (!PlatformSupport.hasNd4j()) {
+      return new BlasMatmuls(Blas.KERNELS);
     }
     ComputeThreads.use(ComputeThreads.count());
     return new BlasMatmuls(Blas.OPEN_BLAS);

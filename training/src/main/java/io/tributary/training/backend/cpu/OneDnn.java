@@ -1,9 +1,7 @@
 package io.tributary.training.backend.cpu;
 
-import io.tributary.training.backend.BackendKind;
 import io.tributary.training.backend.Transpose;
 import io.tributary.training.backend.cpu.Matmuls.Term;
-import io.tributary.training.engine.ComputeThreads;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.bytedeco.dnnl.const_dnnl_op_desc_t;
@@ -25,12 +23,13 @@ import org.bytedeco.javacpp.PointerScope;
  * calling thread alone.
  */
 final class OneDnn {
-  private static final boolean CUDA_BUILD = BackendKind.builtForCuda();
+
   private static final dnnl_engine ENGINE = new dnnl_engine();
   private static final IntPointer NO_OFFSET = new IntPointer(new int[] {0});
 
   static {
     check(dnnl.dnnl_engine_create(ENGINE, dnnl.dnnl_cpu, 0));
+    OpenMp.alone(() -> {}); // If this fails, another library multiplies.
   }
 
   private OneDnn() {}
@@ -44,15 +43,6 @@ final class OneDnn {
     return has(dnnl.dnnl_cpu_isa_avx512_core_bf16);
   }
 
-  /** ND4J for CUDA cannot limit OpenMP, so there the launcher's limit alone holds. */
-  private static void alone(Runnable call) {
-    if (CUDA_BUILD) {
-      call.run();
-    } else {
-      ComputeThreads.alone(call);
-    }
-  }
-
   /** With AVX-512 it multiplies bfloat16 too, but slowly: it emulates the instructions. */
   static boolean takesBfloat16() {
     return has(dnnl.dnnl_cpu_isa_avx512_core);
@@ -63,7 +53,7 @@ final class OneDnn {
   }
 
   static void sgemm(Term term, boolean accumulate, Matrix c) {
-    alone(
+    OpenMp.alone(
         () ->
             check(
                 dnnl.dnnl_sgemm(
@@ -93,7 +83,7 @@ final class OneDnn {
       int strideB,
       IntPointer c,
       int strideC) {
-    alone(
+    OpenMp.alone(
         () ->
             check(
                 dnnl.dnnl_gemm_u8s8s32(
@@ -121,7 +111,7 @@ final class OneDnn {
    * for each shape.
    */
   static void matmul(Term term, Matrix c) {
-    alone(
+    OpenMp.alone(
         () -> {
           Deque<Runnable> made = new ArrayDeque<>();
           @SuppressWarnings("unchecked") // its empty list of classes

@@ -66,6 +66,14 @@ final class RowwiseMatmuls implements Matmuls {
                                 block)));
   }
 
+  static void onThisThread(Term term, boolean accumulate, Matrix c) {
+    c.inBlocks(
+        MOST_ROWS,
+        MOST_COLUMNS,
+        (row, column, block) ->
+            OWN.get().sum(List.of(term), row, column, accumulate ? block : null, block));
+  }
+
   /** One thread's copies of the blocks that the kernels multiply. */
   private static final class Blocks {
     private final Rows left = new Rows();
@@ -84,7 +92,12 @@ final class RowwiseMatmuls implements Matmuls {
                   .columns(column, c.columns)
                   .part(first, Math.min(step, term.inner() - first));
           pack(part);
-          right.multiply(read(part.a(), c.rows, left), c.rows, sums);
+          right.multiply(
+              part.transpose() == Transpose.FIRST
+                  ? columnsOf(part.a())
+                  : read(part.a(), c.rows, left),
+              c.rows,
+              sums);
         }
       }
       c.put(sums);
@@ -107,6 +120,17 @@ final class RowwiseMatmuls implements Matmuls {
           right.putColumns(row - place, values);
         }
       }
+    }
+
+    private float[][] columnsOf(Matrix matrix) {
+      float[][] columns = left.take(matrix.columns, matrix.rows);
+      for (int row = 0; row < matrix.rows; row++) {
+        float[] values = matrix.row(row);
+        for (int column = 0; column < matrix.columns; column++) {
+          columns[column][row] = values[column];
+        }
+      }
+      return columns;
     }
 
     /** The rows of a matrix; a single one is repeated. */

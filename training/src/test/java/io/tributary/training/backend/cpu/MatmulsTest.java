@@ -17,6 +17,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.nd4j.linalg.factory.Nd4j;
+import org.nd4j.nativeblas.NativeOps;
+import org.nd4j.nativeblas.NativeOpsHolder;
 
 /**
  * Every way to multiply, against sums of doubles, in sizes that cross the edges of their blocks.
@@ -211,5 +213,23 @@ class MatmulsTest {
                   throw new IllegalStateException();
                 }))
         .isFalse();
+  }
+
+  @Test
+  void ourKernelsMultiplyWithoutAnyLibrary() {
+    check(new BlasMatmuls(Blas.KERNELS), value -> value);
+  }
+
+  @Test
+  void aCallOfOneDnnHasOneThreadOfOpenMpAndLeavesNd4jItsOwn() {
+    assumeTrue(Processor.hasOneDnn());
+    try {
+      ComputeThreads.use(3);
+      NativeOps natives = NativeOpsHolder.getInstance().getDeviceNativeOps();
+      OpenMp.alone(() -> assertThat(natives.ompGetMaxThreads()).isOne());
+      assertThat(natives.ompGetMaxThreads()).isEqualTo(3);
+    } finally {
+      ComputeThreads.use(1);
+    }
   }
 }
