@@ -19,6 +19,9 @@
     <module>common</module>
     <module>certs</module>
     <module>nd4j-libraries</module>
+    <module>readers</module>
+    <module>tokenizer</module>
+    <module>natives/local</module>
     <module>training</module>
     <module>compat-transformer</module>
     <module>client</module>
@@ -40,8 +43,8 @@
     <netty.version>4.2.22.Final</netty.version>
     <netty.tcnative.version>2.0.86.Final</netty.tcnative.version>
     <protobuf.version>4.37.1</protobuf.version>
-    <!-- The code that 4.37 generates fails -Werror. A newer runtime runs older code. -->
-    <protoc.version>4.36.2</protoc.version>
+    <!-- The oldest Protobuf that a host may have, which is that of Spring Boot 4.1.0. -->
+    <protoc.version>4.34.2</protoc.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <jackson.version>2.23.1</jackson.version>
     <snakeyaml.version>2.7</snakeyaml.version>
@@ -99,6 +102,9 @@
     <errorprone.version>2.42.0</errorprone.version>
     <nd4j.version>1.0.0-M2.1</nd4j.version>
     <javacpp.version>1.5.7</javacpp.version>
+    <!-- The releases for ND4J's JavaCPP. -->
+    <dnnl.version>2.5.2-1.5.7</dnnl.version>
+    <opencl.version>3.0-1.5.7</opencl.version>
     <cuda.version>11.6-8.3-1.5.7</cuda.version>
     <!-- Of the jar with NVIDIA's libraries, for the profile cuda-libraries. -->
     <cuda.libraries.sha256>faad12ecab5affa7090c1e61b156dc3c89dfc8aaab36f2f23c1ad9a9e48ddaa8</cuda.libraries.sha256>
@@ -111,6 +117,8 @@
     <nd4j.blas.version>${openblas.version}</nd4j.blas.version>
     <natives.platform>linux-x86_64</natives.platform>
     <nd4j.cpu.classifier>linux-x86_64-onednn-avx2</nd4j.cpu.classifier>
+    <!-- We use oneDNN on linux-x86_64 only. Other platforms give it the scope test, which nobody inherits. -->
+    <onednn.scope>runtime</onednn.scope>
     <junit.version>5.13.4</junit.version>
     <jqwik.version>1.9.3</jqwik.version>
     <assertj.version>3.27.7</assertj.version>
@@ -162,6 +170,21 @@
       <dependency>
         <groupId>io.tributary</groupId>
         <artifactId>tributary-nd4j-libraries</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tributary</groupId>
+        <artifactId>tributary-readers</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tributary</groupId>
+        <artifactId>tributary-tokenizer</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tributary</groupId>
+        <artifactId>tributary-natives</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -395,10 +418,14 @@
           </exclusion>
         </exclusions>
       </dependency>
+      <!-- Gradle excludes a library only if every way to it does. -->
       <dependency>
         <groupId>org.nd4j</groupId>
         <artifactId>nd4j-native-api</artifactId>
         <version>${nd4j.version}</version>
+        <exclusions>
+          <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>org.bytedeco</groupId>
@@ -410,16 +437,7 @@
         <artifactId>tokenizers</artifactId>
         <version>${djl.version}</version>
         <exclusions>
-          <!-- For archives of models that it would download. -->
-          <exclusion>
-            <groupId>org.apache.commons</groupId>
-            <artifactId>commons-compress</artifactId>
-          </exclusion>
-          <!-- For graphics cards, with natives for every platform; our engine is ND4J. -->
-          <exclusion>
-            <groupId>net.java.dev.jna</groupId>
-            <artifactId>jna</artifactId>
-          </exclusion>
+          <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
         </exclusions>
       </dependency>
       <dependency>
@@ -639,9 +657,6 @@
               <ignoredUnusedDeclaredDependency>org.junit.jupiter:junit-jupiter-api</ignoredUnusedDeclaredDependency>
               <ignoredUnusedDeclaredDependency>org.assertj:assertj-core</ignoredUnusedDeclaredDependency>
               <ignoredUnusedDeclaredDependency>org.jspecify:jspecify</ignoredUnusedDeclaredDependency>
-              <!-- Declared only for their versions. -->
-              <ignoredUnusedDeclaredDependency>commons-codec:commons-codec</ignoredUnusedDeclaredDependency>
-              <ignoredUnusedDeclaredDependency>commons-io:commons-io</ignoredUnusedDeclaredDependency>
               <!-- SLF4J finds its binding by service loader. -->
               <ignoredUnusedDeclaredDependency>ch.qos.logback:logback-classic</ignoredUnusedDeclaredDependency>
               <!-- Natives that Netty loads by name; no class of ours refers to them. -->
@@ -694,6 +709,42 @@
                 <sources>
                   <source>src/main/b11c14c</source>
                 </sources>
+              </configuration>
+            </execution>
+          </executions>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-shade-plugin</artifactId>
+          <version>3.6.2</version>
+        </plugin>
+        <plugin>
+          <!-- Unpacks relocated libraries, because other modules read target/classes
+               when Maven stops before package, as in mvn test.
+               Only files that differ are replaced, or those modules would be compiled again. -->
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-antrun-plugin</artifactId>
+          <version>3.1.0</version>
+          <executions>
+            <execution>
+              <phase>generate-resources</phase>
+              <goals>
+                <goal>run</goal>
+              </goals>
+              <configuration>
+                <target>
+                  <delete dir="${project.build.directory}/relocated"/>
+                  <unzip src="${relocated}" dest="${project.build.directory}/relocated"/>
+                  <mkdir dir="${project.build.outputDirectory}"/>
+                  <delete>
+                    <fileset dir="${project.build.outputDirectory}" excludes="META-INF/maven/com.google.protobuf/**">
+                      <different targetdir="${project.build.directory}/relocated"/>
+                    </fileset>
+                  </delete>
+                  <copy todir="${project.build.outputDirectory}">
+                    <fileset dir="${project.build.directory}/relocated"/>
+                  </copy>
+                </target>
               </configuration>
             </execution>
           </executions>
@@ -754,12 +805,21 @@
 
   <profiles>
     <profile>
-      <!-- What is published beside each library: mvn -Prelease -DskipTests package. -->
-      <id>release</id>
-      <!-- Without a parent, so only here: mvn spotless:apply must work from the root. -->
+      <!-- The modules without code, which only other people's builds read. Leave them out by -P'!for-users'
+           when you call a plugin's goal, or it may fetch the natives of every platform. -->
+      <id>for-users</id>
+      <activation>
+        <jdk>[1,)</jdk>
+      </activation>
       <modules>
         <module>bom</module>
+        <module>natives</module>
+        <module>predict</module>
       </modules>
+    </profile>
+    <profile>
+      <!-- What is published beside each library: mvn -Prelease -DskipTests package. -->
+      <id>release</id>
       <build>
         <plugins>
           <plugin>
@@ -979,6 +1039,7 @@
       <properties>
         <natives.platform>linux-arm64</natives.platform>
         <nd4j.cpu.classifier>linux-arm64</nd4j.cpu.classifier>
+        <onednn.scope>test</onednn.scope>
       </properties>
     </profile>
     <profile>
@@ -992,6 +1053,7 @@
       <properties>
         <natives.platform>macosx-arm64</natives.platform>
         <nd4j.cpu.classifier>macosx-arm64</nd4j.cpu.classifier>
+        <onednn.scope>test</onednn.scope>
       </properties>
     </profile>
     <profile>
@@ -1005,6 +1067,7 @@
       <properties>
         <natives.platform>macosx-x86_64</natives.platform>
         <nd4j.cpu.classifier>macosx-x86_64-onednn-avx2</nd4j.cpu.classifier>
+        <onednn.scope>test</onednn.scope>
       </properties>
     </profile>
     <profile>
@@ -1019,6 +1082,7 @@
         <natives.platform>windows-x86_64</natives.platform>
         <cuda.libraries.sha256>bc56fe5991adef796fe7924ea475992f86793f95a590c6b49ecbe927f60364c3</cuda.libraries.sha256>
         <nd4j.cpu.classifier>windows-x86_64-onednn-avx2</nd4j.cpu.classifier>
+        <onednn.scope>test</onednn.scope>
       </properties>
     </profile>
     <profile>

@@ -57,6 +57,56 @@
         <artifactId>tributary-simulation</artifactId>
         <version>0.4.0</version>
       </dependency>
+      <dependency>
+        <groupId>io.tributary</groupId>
+        <artifactId>tributary-predict</artifactId>
+        <version>0.4.0</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tributary</groupId>
+        <artifactId>tributary-readers</artifactId>
+        <version>0.4.0</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tributary</groupId>
+        <artifactId>tributary-tokenizer</artifactId>
+        <version>0.4.0</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tributary</groupId>
+        <artifactId>tributary-natives</artifactId>
+        <version>0.4.0</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tributary</groupId>
+        <artifactId>tributary-natives-linux-x86_64</artifactId>
+        <version>0.4.0</version>
+        <type>pom</type>
+      </dependency>
+      <dependency>
+        <groupId>io.tributary</groupId>
+        <artifactId>tributary-natives-linux-arm64</artifactId>
+        <version>0.4.0</version>
+        <type>pom</type>
+      </dependency>
+      <dependency>
+        <groupId>io.tributary</groupId>
+        <artifactId>tributary-natives-macosx-x86_64</artifactId>
+        <version>0.4.0</version>
+        <type>pom</type>
+      </dependency>
+      <dependency>
+        <groupId>io.tributary</groupId>
+        <artifactId>tributary-natives-macosx-arm64</artifactId>
+        <version>0.4.0</version>
+        <type>pom</type>
+      </dependency>
+      <dependency>
+        <groupId>io.tributary</groupId>
+        <artifactId>tributary-natives-windows-x86_64</artifactId>
+        <version>0.4.0</version>
+        <type>pom</type>
+      </dependency>
     </dependencies>
   </dependencyManagement>
 
@@ -71,6 +121,12 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-deploy-plugin</artifactId>
         <version>3.1.4</version>
+      </plugin>
+      <plugin>
+        <!-- It has nothing to do here, but mvn spotless:apply visits every module. -->
+        <groupId>com.diffplug.spotless</groupId>
+        <artifactId>spotless-maven-plugin</artifactId>
+        <version>3.0.0</version>
       </plugin>
     </plugins>
   </build>

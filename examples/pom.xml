@@ -17,10 +17,9 @@
   </properties>
 
   <dependencies>
-    <!-- The corpus of mails comes as an archive, and half of them in HTML. -->
     <dependency>
-      <groupId>org.apache.commons</groupId>
-      <artifactId>commons-compress</artifactId>
+      <groupId>io.tributary</groupId>
+      <artifactId>tributary-readers</artifactId>
     </dependency>
     <dependency>
       <!-- For Commons Compress; ND4J asks for it too, but the distribution keeps that apart. -->

@@ -87,7 +87,6 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-shade-plugin</artifactId>
-        <version>3.6.2</version>
         <executions>
           <execution>
             <phase>generate-resources</phase>
@@ -167,34 +166,8 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- Other modules read target/classes when Maven stops before package, as in mvn test.
-             Only files that differ are replaced, or those modules would be compiled again. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-antrun-plugin</artifactId>
-        <version>3.1.0</version>
-        <executions>
-          <execution>
-            <phase>generate-resources</phase>
-            <goals>
-              <goal>run</goal>
-            </goals>
-            <configuration>
-              <target>
-                <delete dir="${project.build.directory}/relocated"/>
-                <unzip src="${relocated}" dest="${project.build.directory}/relocated"/>
-                <mkdir dir="${project.build.outputDirectory}"/>
-                <delete>
-                  <fileset dir="${project.build.outputDirectory}" excludes="META-INF/maven/com.google.protobuf/**">
-                    <different targetdir="${project.build.directory}/relocated"/>
-                  </fileset>
-                </delete>
-                <copy todir="${project.build.outputDirectory}">
-                  <fileset dir="${project.build.directory}/relocated"/>
-                </copy>
-              </target>
-            </configuration>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>

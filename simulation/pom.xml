@@ -48,8 +48,8 @@
       <artifactId>netty-buffer</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.apache.commons</groupId>
-      <artifactId>commons-csv</artifactId>
+      <groupId>io.tributary</groupId>
+      <artifactId>tributary-readers</artifactId>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>

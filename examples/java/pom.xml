@@ -24,11 +24,11 @@
   </dependencyManagement>
 
   <dependencies>
+    <!-- A service that only predicts needs tributary-predict in place of these two. -->
     <dependency>
       <groupId>io.tributary</groupId>
       <artifactId>tributary-client</artifactId>
     </dependency>
-    <!-- A service that only predicts needs no coordinator. -->
     <dependency>
       <groupId>io.tributary</groupId>
       <artifactId>tributary-coordinator</artifactId>

@@ -14,9 +14,8 @@
         <exclude>io.tributary:tributary-nd4j-libraries</exclude>
         <exclude>org.deeplearning4j:*</exclude>
         <exclude>org.bytedeco:*</exclude>
-        <exclude>ai.djl:*</exclude>
-        <exclude>ai.djl.huggingface:*</exclude>
-        <exclude>com.google.code.gson:gson</exclude>
+        <exclude>io.tributary:tributary-natives</exclude>
+        <exclude>io.tributary:tributary-tokenizer</exclude>
       </excludes>
     </dependencySet>
     <!-- ND4J and the tokenizers, their natives, and what only they need. -->
@@ -29,9 +28,8 @@
         <include>io.tributary:tributary-nd4j-libraries</include>
         <include>org.deeplearning4j:*</include>
         <include>org.bytedeco:*</include>
-        <include>ai.djl:*</include>
-        <include>ai.djl.huggingface:*</include>
-        <include>com.google.code.gson:gson</include>
+        <include>io.tributary:tributary-natives</include>
+        <include>io.tributary:tributary-tokenizer</include>
       </includes>
     </dependencySet>
   </dependencySets>

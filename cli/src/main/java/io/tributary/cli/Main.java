@@ -116,7 +116,7 @@ public final class Main {
               .formatted(e.getMessage());
     } catch (LinkageError e) {
       problem =
-          String.valueOf(e.getMessage()).matches("(org/(nd4j|deeplearning4j|bytedeco)|ai/djl)/.*")
+          String.valueOf(e.getMessage()).matches("org/(nd4j|deeplearning4j|bytedeco)/.*")
                   && TrainingEngine.missingLibrary().isPresent()
               ? TrainingEngine.missingLibrary().get()
               : "a library cannot be loaded ("

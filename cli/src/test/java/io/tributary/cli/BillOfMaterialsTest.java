@@ -22,7 +22,16 @@ class BillOfMaterialsTest {
           "transformer",
           "client",
           "coordinator",
-          "simulation");
+          "simulation",
+          "predict",
+          "readers",
+          "tokenizer",
+          "natives",
+          "natives-linux-x86_64",
+          "natives-linux-arm64",
+          "natives-macosx-x86_64",
+          "natives-macosx-arm64",
+          "natives-windows-x86_64");
 
   @Test
   void listsEveryLibraryInThisVersion() throws IOException {

@@ -15,8 +15,8 @@ import java.math.RoundingMode;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import org.apache.commons.csv.CSVFormat;
 import org.jspecify.annotations.NullMarked;
+import tributary.shaded.commons.csv.CSVFormat;
 
 /** Writes each input's cells and its prediction as a row of CSV. */
 @NullMarked

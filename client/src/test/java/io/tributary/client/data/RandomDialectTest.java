@@ -22,9 +22,9 @@ import java.util.zip.GZIPOutputStream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Tag;
-import org.apache.commons.csv.CSVFormat;
-import org.apache.commons.csv.CSVPrinter;
-import org.apache.commons.csv.QuoteMode;
+import tributary.shaded.commons.csv.CSVFormat;
+import tributary.shaded.commons.csv.CSVPrinter;
+import tributary.shaded.commons.csv.QuoteMode;
 
 /** Tables of chance, written by other libraries in a dialect of chance. */
 class RandomDialectTest {

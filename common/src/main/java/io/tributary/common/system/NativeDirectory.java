@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -33,7 +34,7 @@ public final class NativeDirectory {
       return;
     }
     if (OperatingSystem.isWindows()) {
-      own().ifPresent(NativeDirectory::deleteLeftovers);
+      own().ifPresent(directory -> deleteLeftovers(directory, name -> name.endsWith(".dll")));
     }
     if (OperatingSystem.isWindows() || !allowsLoading(temporary())) {
       own().ifPresent(directory -> System.setProperty(property, directory.toString()));
@@ -44,21 +45,29 @@ public final class NativeDirectory {
    * On Windows a process cannot delete a library that it has loaded, so a later one does. A new
    * file stays, because its process may be about to load it.
    */
-  private static void deleteLeftovers(Path directory) {
+  public static void deleteLeftovers(Path directory, Predicate<String> names) {
     long old = Instant.now().minusSeconds(60).toEpochMilli();
     File[] libraries =
         directory
             .toFile()
-            .listFiles(file -> file.getName().endsWith(".dll") && file.lastModified() < old);
+            .listFiles(file -> names.test(file.getName()) && file.lastModified() < old);
     for (File library : Objects.requireNonNullElse(libraries, new File[0])) {
-      boolean unusedUnlessLoaded = library.delete();
+      deleteUnlessLoaded(library);
     }
+  }
+
+  /** Deletes a library, or a directory of them, as far as the system allows. */
+  public static void deleteUnlessLoaded(File library) {
+    for (File inner : Objects.requireNonNullElse(library.listFiles(), new File[0])) {
+      boolean unused = inner.delete();
+    }
+    boolean unused = library.delete();
   }
 
   /** The same for ND4J's libraries, which are kept in the user's home from run to run. */
   public static void offerToNd4j() {
     if (System.getProperty(JAVACPP) != null
-        || !System.getProperty("java.class.path", "").contains("javacpp")) {
+        || NativeDirectory.class.getResource("/org/bytedeco/javacpp/Loader.class") == null) {
       return;
     }
     Path home = Path.of(System.getProperty("user.home"));

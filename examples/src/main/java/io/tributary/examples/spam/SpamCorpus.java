@@ -16,9 +16,9 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
-import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
-import org.apache.commons.compress.compressors.gzip.GzipCompressorInputStream;
+import tributary.shaded.commons.compress.archivers.tar.TarArchiveEntry;
+import tributary.shaded.commons.compress.archivers.tar.TarArchiveInputStream;
+import tributary.shaded.commons.compress.compressors.gzip.GzipCompressorInputStream;
 
 /**
  * Reads SpamAssassin's public corpus: folders whose names say what is in them ({@code easy-ham-1},

@@ -13,11 +13,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
-import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
-import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
-import org.apache.commons.compress.compressors.gzip.GzipCompressorOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tributary.shaded.commons.compress.archivers.tar.TarArchiveEntry;
+import tributary.shaded.commons.compress.archivers.tar.TarArchiveOutputStream;
+import tributary.shaded.commons.compress.compressors.gzip.GzipCompressorOutputStream;
 
 class SpamCorpusTest {
   private static final Map<String, String> MAILS = mails();

@@ -21,8 +21,8 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.apache.commons.csv.CSVFormat;
-import org.apache.commons.csv.CSVPrinter;
+import tributary.shaded.commons.csv.CSVFormat;
+import tributary.shaded.commons.csv.CSVPrinter;
 
 /**
  * {@code rounds.csv} and {@code rounds.jsonl}, a line an attempt. The ledger's records are the

@@ -1,30 +1,41 @@
 package io.tributary.training.natives;
 
-import ai.djl.huggingface.tokenizers.jni.LibUtils;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.system.NativeDirectory;
 import io.tributary.common.system.NativeFailure;
 import io.tributary.common.system.OperatingSystem;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Loads the native library of Hugging Face's tokenizers, once in a process. */
+/**
+ * Loads the native library of Hugging Face's tokenizers. It gets a class loader and a file of its
+ * own, so it shares nothing with a host's DJL, or with an earlier deployment of Tributary.
+ */
 public final class TokenizerLibrary {
+  private static final String RESOURCES = "/META-INF/tributary-tokenizer/";
+  private static final String BINDING =
+      TokenizerLibrary.class.getPackageName() + ".TokenizerBinding";
   private static final String CACHE_DIRECTORY = "ENGINE_CACHE_DIR";
+  private static final String UNPACKED = "tributary-tokenizers";
 
-  /** What DJL asks before it fetches anything, and before it reports its use. */
-  private static final List<String> SWITCHES = List.of("ai.djl.offline", "OPT_OUT_TRACKING");
-
-  private static Path scratch;
-  private static boolean tried;
-  private static String failure; // the JVM tells only the first caller why
+  private static Function<String, NativeTokenizer> binding;
 
   private TokenizerLibrary() {}
+
+  /** Opens the tokenizer of a {@code tokenizer.json}. */
+  public static NativeTokenizer open(String json) {
+    load();
+    return binding.apply(json);
+  }
 
   /**
    * Loads it.
@@ -32,105 +43,118 @@ public final class TokenizerLibrary {
    * @throws UserErrorException with what this machine lacks
    */
   public static synchronized void load() {
-    if (!tried) {
-      failure =
-          absentOn(System.getProperty("os.name"), System.getProperty("os.arch"))
-              .or(TokenizerLibrary::tryToLoad)
-              .orElse(null);
-      tried = true;
+    if (binding != null) {
+      return;
     }
-    if (failure != null) {
-      throw UserErrorException.failed(
-          "the native library for tokenizer.json cannot be loaded: " + failure);
+    String system = System.getProperty("os.name");
+    String processor = System.getProperty("os.arch");
+    String problem = absentOn(system, processor).orElse(null);
+    if (problem == null) {
+      try {
+        binding = unpackAndBind(libraries(system, processor));
+        return;
+      } catch (IOException e) {
+        problem =
+            "it cannot be unpacked (%s): free some space, or name a directory by %s"
+                .formatted(OneLine.of(e), CACHE_DIRECTORY);
+      } catch (ReflectiveOperationException e) {
+        problem = NativeFailure.explain(e);
+      }
     }
-  }
-
-  private static Optional<String> tryToLoad() {
-    prepare();
-    try {
-      LibUtils.checkStatus();
-      return Optional.empty();
-    } catch (RuntimeException
-        | UnsatisfiedLinkError
-        | ExceptionInInitializerError
-        | AssertionError e) {
-      return Optional.of(NativeFailure.explain(e));
-    } finally {
-      deleteUnpacked();
-    }
+    throw UserErrorException.failed(
+        "the native library for tokenizer.json cannot be loaded: " + problem);
   }
 
   /** Says so if the jar has no library for a platform, named as Java names it. */
   static Optional<String> absentOn(String system, String processor) {
-    String file =
+    if (TokenizerLibrary.class.getResource(libraries(system, processor).get(0)) != null) {
+      return Optional.empty();
+    }
+    String none =
+        "there is none for %s on %s, so use a Linux container, or a model with tokenizer: bytes"
+            .formatted(system, processor);
+    boolean hasJar = TokenizerLibrary.class.getResource(libraries("Linux", "amd64").get(0)) != null;
+    return Optional.of(
+        hasJar
+            ? none
+            : PlatformSupport.missingMaths()
+                .orElse("tributary-tokenizer is not on the class path"));
+  }
+
+  /** Returns a platform's resources, in the order in which they load. */
+  private static List<String> libraries(String system, String processor) {
+    String directory =
+        RESOURCES + "native/lib/%s-" + processor.replace("amd64", "x86_64") + "/cpu/%s";
+    if (system.startsWith("Windows")) {
+      return Stream.of("libwinpthread-1", "libgcc_s_seh-1", "libstdc++-6", "tokenizers")
+          .map(name -> directory.formatted("win", name + ".dll"))
+          .toList();
+    }
+    return List.of(
         system.startsWith("Mac")
-            ? "osx-%s/cpu/libtokenizers.dylib"
-            : system.startsWith("Windows")
-                ? "win-%s/cpu/tokenizers.dll"
-                : system.toLowerCase(Locale.ROOT) + "-%s/cpu/libtokenizers.so";
-    return TokenizerLibrary.class.getResource(
-                "/native/lib/" + file.formatted(processor.replace("amd64", "x86_64")))
-            != null
-        ? Optional.empty()
-        : Optional.of(
-            "there is none for %s on %s, so use a Linux container, or a model with tokenizer: bytes"
-                .formatted(system, processor));
+            ? directory.formatted("osx", "libtokenizers.dylib")
+            : directory.formatted(system.toLowerCase(Locale.ROOT), "libtokenizers.so"));
   }
 
-  /**
-   * Sets DJL up before its first class loads: no network, no usage tracking, and a private place
-   * for the native library that it unpacks from its jar.
-   *
-   * <p>DJL would keep the library in {@code ~/.djl.ai} for ever, one copy for each version. Unless
-   * {@code ENGINE_CACHE_DIR} (DJL's own setting, as environment variable or system property) names
-   * a directory to keep it in, it goes to a fresh directory that only this user can enter, and is
-   * deleted as soon as it is loaded. Windows cannot delete a loaded file, so there all processes
-   * share one copy in the cache.
-   */
-  private static void prepare() {
-
-    for (String name : SWITCHES) {
-      System.setProperty(name, "true");
-    }
-    if (System.getenv(CACHE_DIRECTORY) == null && System.getProperty(CACHE_DIRECTORY) == null) {
-      Optional<Path> kept = OperatingSystem.isWindows() ? NativeDirectory.own() : Optional.empty();
-      if (kept.isPresent()) {
-        System.setProperty(CACHE_DIRECTORY, kept.get().toString());
-        return;
+  @SuppressWarnings("unchecked") // It is the type of TokenizerBinding.
+  private static Function<String, NativeTokenizer> unpackAndBind(List<String> resources)
+      throws IOException, ReflectiveOperationException {
+    Path directory = Files.createTempDirectory(parentDirectory(), UNPACKED).toAbsolutePath();
+    try {
+      List<Path> files = new ArrayList<>();
+      for (String resource : resources) {
+        Path file = directory.resolve(resource.substring(resource.lastIndexOf('/') + 1));
+        try (InputStream in = TokenizerLibrary.class.getResourceAsStream(resource)) {
+          Files.copy(in, file);
+        }
+        files.add(file);
       }
-      try {
-        scratch = Files.createTempDirectory(NativeDirectory.find(), "tributary-tokenizers");
-        System.setProperty(CACHE_DIRECTORY, scratch.toString());
-      } catch (IOException e) {
-        throw new UserErrorException(
-            UserErrorException.Kind.FAILED,
-            "the tokenizer's native library cannot be unpacked ("
-                + e.getMessage()
-                + "): free some space, or name a directory by "
-                + CACHE_DIRECTORY,
-            e);
-      }
+      return (Function<String, NativeTokenizer>)
+          new BindingLoader().loadClass(BINDING).getConstructor(List.class).newInstance(files);
+    } finally {
+      NativeDirectory.deleteUnlessLoaded(directory.toFile());
     }
   }
 
-  /** A library that is loaded, or never will be, needs its file no more. */
-  private static void deleteUnpacked() {
-    if (scratch == null) {
-      return;
+  private static Path parentDirectory() throws IOException {
+    String stated =
+        System.getenv().getOrDefault(CACHE_DIRECTORY, System.getProperty(CACHE_DIRECTORY, ""));
+    Path parent =
+        !stated.isEmpty()
+            ? Files.createDirectories(Path.of(stated))
+            : OperatingSystem.isWindows()
+                ? NativeDirectory.own().orElseGet(NativeDirectory::find)
+                : NativeDirectory.find();
+    if (OperatingSystem.isWindows()) {
+      NativeDirectory.deleteLeftovers(parent, name -> name.matches(UNPACKED + "\\d+"));
     }
-    List<Path> left;
-    try (Stream<Path> files = Files.walk(scratch)) {
-      left = files.toList();
-    } catch (IOException e) {
-      left = List.of(scratch);
+    return parent;
+  }
+
+  /** Defines the binding's classes itself, and leaves all others to Tributary's loader. */
+  private static final class BindingLoader extends ClassLoader {
+    BindingLoader() {
+      super("tributary-tokenizer", TokenizerLibrary.class.getClassLoader());
     }
-    for (int i = left.size() - 1; i >= 0; i--) { // a directory comes after what is in it
-      try {
-        Files.deleteIfExists(left.get(i));
+
+    @Override
+    protected synchronized Class<?> loadClass(String name, boolean resolve)
+        throws ClassNotFoundException {
+      boolean ours = name.startsWith(BINDING);
+      if (!(ours || name.startsWith("ai.djl.")) || findLoadedClass(name) != null) {
+        return super.loadClass(name, resolve);
+      }
+      try (InputStream in =
+          TokenizerLibrary.class.getResourceAsStream(
+              (ours ? "/" : RESOURCES) + name.replace('.', '/') + ".class")) {
+        if (in == null) {
+          throw new ClassNotFoundException(name);
+        }
+        byte[] bytes = in.readAllBytes();
+        return defineClass(name, bytes, 0, bytes.length);
       } catch (IOException e) {
-        left.get(i).toFile().deleteOnExit(); // in use: this system locks loaded files
+        throw new ClassNotFoundException(name, e);
       }
     }
-    scratch = null;
   }
 }

@@ -1,19 +1,14 @@
 package io.tributary.training.tokens;
 
-import ai.djl.huggingface.tokenizers.Encoding;
-import ai.djl.huggingface.tokenizers.HuggingFaceTokenizer;
-import ai.djl.huggingface.tokenizers.jni.CharSpan;
-import ai.djl.huggingface.tokenizers.jni.TokenizersLibrary;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.training.natives.NativeTokenizer;
+import io.tributary.training.natives.NativeTokenizer.Token;
 import io.tributary.training.natives.TokenizerLibrary;
-import java.io.ByteArrayInputStream;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.IntStream;
 
 /**
@@ -25,28 +20,23 @@ public final class HuggingFaceTextTokenizer implements TextTokenizer {
   /** Most characters of one text: the native library keeps about 200 bytes for each token. */
   public static final int MAX_TEXT = 4 << 20;
 
-  /** The file cuts and pads nothing; examples do. */
-  private static final Map<String, String> OPTIONS =
-      Map.of("truncation", "DO_NOT_TRUNCATE", "padding", "DO_NOT_PAD");
-
-  private final HuggingFaceTokenizer tokenizer;
+  private final NativeTokenizer tokenizer;
   private final TokenizerFile file;
   private final int[] prefix;
   private final int[] suffix;
   private List<Integer> ends = List.of();
 
-  private HuggingFaceTextTokenizer(HuggingFaceTokenizer tokenizer, TokenizerFile file) {
+  private HuggingFaceTextTokenizer(NativeTokenizer tokenizer, TokenizerFile file) {
     this.tokenizer = tokenizer;
     this.file = file;
-    Encoding around = tokenizer.encode("a", true, false);
-    long[] special = around.getSpecialTokenMask();
-    int[] ids = checked(around.getIds());
+    List<Token> around = tokenizer.framed("a", null);
+    int[] ids = checked(around);
     int before = 0;
-    while (before < ids.length && special[before] == 1) {
+    while (before < ids.length && around.get(before).special()) {
       before++;
     }
     int after = ids.length;
-    while (after > before && special[after - 1] == 1) {
+    while (after > before && around.get(after - 1).special()) {
       after--;
     }
     this.prefix = Arrays.copyOf(ids, before);
@@ -62,7 +52,7 @@ public final class HuggingFaceTextTokenizer implements TextTokenizer {
     TokenizerFile file = TokenizerFile.read(path);
     try {
       return of(file);
-    } catch (IOException | RuntimeException e) {
+    } catch (RuntimeException e) {
       throw TokenizerFile.failed(path, String.valueOf(e.getMessage()), e);
     }
   }
@@ -78,7 +68,7 @@ public final class HuggingFaceTextTokenizer implements TextTokenizer {
       HuggingFaceTextTokenizer opened = of(file);
       opened.ends = List.copyOf(ends);
       return opened;
-    } catch (IOException | RuntimeException e) {
+    } catch (RuntimeException e) {
       throw TokenizerFile.failed(path, String.valueOf(e.getMessage()), e);
     }
   }
@@ -88,11 +78,8 @@ public final class HuggingFaceTextTokenizer implements TextTokenizer {
     return id == special().end() || ends.contains(id);
   }
 
-  static HuggingFaceTextTokenizer of(TokenizerFile file) throws IOException {
-    TokenizerLibrary.load();
-    byte[] json = file.json().getBytes(StandardCharsets.UTF_8);
-    HuggingFaceTokenizer tokenizer =
-        HuggingFaceTokenizer.newInstance(new ByteArrayInputStream(json), OPTIONS);
+  static HuggingFaceTextTokenizer of(TokenizerFile file) {
+    NativeTokenizer tokenizer = TokenizerLibrary.open(file.json());
 
     try {
       return new HuggingFaceTextTokenizer(tokenizer, file);
@@ -104,13 +91,7 @@ public final class HuggingFaceTextTokenizer implements TextTokenizer {
 
   @Override
   public int[] encode(String text) {
-    // An Encoding would also copy each token's text and place.
-    long encoding = TokenizersLibrary.LIB.encode(tokenizer.getHandle(), bounded(text), false);
-    try {
-      return checked(TokenizersLibrary.LIB.getTokenIds(encoding));
-    } finally {
-      TokenizersLibrary.LIB.deleteEncoding(encoding);
-    }
+    return checked(tokenizer.ids(bounded(text)));
   }
 
   private static String bounded(String text) {
@@ -123,6 +104,10 @@ public final class HuggingFaceTextTokenizer implements TextTokenizer {
               + " are tokenized at once: cut it into lines");
     }
     return text;
+  }
+
+  private int[] checked(List<Token> tokens) {
+    return checked(tokens.stream().mapToLong(Token::id).toArray());
   }
 
   /** Ids index a model's rows, so one beyond the vocabulary must not leave this class. */
@@ -151,7 +136,7 @@ public final class HuggingFaceTextTokenizer implements TextTokenizer {
       }
       wide[i] = ids[i];
     }
-    return tokenizer.decode(wide, true).getBytes(StandardCharsets.UTF_8);
+    return tokenizer.decode(wide).getBytes(StandardCharsets.UTF_8);
   }
 
   @Override
@@ -186,9 +171,8 @@ public final class HuggingFaceTextTokenizer implements TextTokenizer {
 
   @Override
   public List<LocatedToken> locate(String text) {
-    Encoding encoding = tokenizer.encode(bounded(text), false, false);
-    int[] ids = checked(encoding.getIds());
-    CharSpan[] spans = encoding.getCharTokenSpans();
+    List<Token> tokens = tokenizer.tokens(bounded(text));
+    int[] ids = checked(tokens);
     // The library counts code points.
     int[] indices =
         IntStream.rangeClosed(0, text.length())
@@ -200,20 +184,22 @@ public final class HuggingFaceTextTokenizer implements TextTokenizer {
             .toArray();
     return IntStream.range(0, ids.length)
         .mapToObj(
-            i -> new LocatedToken(ids[i], indices[spans[i].getStart()], indices[spans[i].getEnd()]))
+            i ->
+                new LocatedToken(
+                    ids[i], indices[tokens.get(i).start()], indices[tokens.get(i).end()]))
         .toList();
   }
 
   @Override
   public List<PairPart> pairTemplate() {
-    Encoding pair = tokenizer.encode("a", "a", true, false);
-    int[] ids = checked(pair.getIds());
+    List<Token> pair = tokenizer.framed("a", "a");
+    int[] ids = checked(pair);
     int textLength = encode("a").length;
     List<PairPart> parts = new ArrayList<>();
     int text = PairPart.FIRST;
     for (int at = 0; at < ids.length; ) {
-      boolean special = pair.getSpecialTokenMask()[at] == 1;
-      parts.add(new PairPart(special ? ids[at] : text, (int) pair.getTypeIds()[at]));
+      boolean special = pair.get(at).special();
+      parts.add(new PairPart(special ? ids[at] : text, pair.get(at).type()));
       text = special ? text : PairPart.SECOND;
       at += special ? 1 : textLength;
     }

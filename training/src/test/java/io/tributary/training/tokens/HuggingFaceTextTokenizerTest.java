@@ -168,14 +168,16 @@ class HuggingFaceTextTokenizerTest {
   }
 
   @Test
-  void leavesNoNativeLibraryBehindAndFetchesNothing() throws IOException {
+  void leavesNoNativeLibraryBehindAndNoSettingOfDjl() throws IOException {
     TokenizerFiles.wordPiece().close();
-    assertThat(System.getProperty("ai.djl.offline")).isEqualTo("true");
-    assertThat(System.getProperty("OPT_OUT_TRACKING")).isEqualTo("true");
-    Path unpacked = Path.of(System.getProperty("ENGINE_CACHE_DIR"));
-    assertThat(unpacked.getFileName().toString()).startsWith("tributary-tokenizers");
-    if (!System.getProperty("os.name").startsWith("Windows")) {
-      assertThat(unpacked).doesNotExist();
+    assertThat(System.getProperties())
+        .doesNotContainKeys("ai.djl.offline", "OPT_OUT_TRACKING", "ENGINE_CACHE_DIR");
+    Path mapped = Path.of("/proc/self/maps");
+    if (Files.exists(mapped)) {
+      assertThat(Files.readAllLines(mapped))
+          .filteredOn(line -> line.contains("tributary-tokenizers"))
+          .isNotEmpty()
+          .allMatch(line -> line.endsWith("(deleted)"));
     }
   }
 

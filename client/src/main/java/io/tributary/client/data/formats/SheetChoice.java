@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.dhatim.fastexcel.reader.Row;
-import org.dhatim.fastexcel.reader.Sheet;
-import org.dhatim.fastexcel.reader.SheetVisibility;
+import tributary.shaded.fastexcel.reader.Row;
+import tributary.shaded.fastexcel.reader.Sheet;
+import tributary.shaded.fastexcel.reader.SheetVisibility;
 
 /** Finds the sheet that holds a workbook's table, beside notes, code books and hidden sheets. */
 final class SheetChoice {

@@ -1,6 +1,5 @@
 package io.tributary.client.data.formats;
 
-import com.fasterxml.aalto.stax.InputFactoryImpl;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -13,7 +12,8 @@ import java.util.zip.ZipFile;
 import javax.xml.stream.XMLInputFactory;
 import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamReader;
-import org.dhatim.fastexcel.reader.CellAddress;
+import tributary.shaded.aalto.stax.InputFactoryImpl;
+import tributary.shaded.fastexcel.reader.CellAddress;
 
 /**
  * Passes over a workbook before fastexcel does, which bounds nothing, verifies no checksum, and

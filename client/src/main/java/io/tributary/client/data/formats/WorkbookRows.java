@@ -13,11 +13,11 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.dhatim.fastexcel.reader.Cell;
-import org.dhatim.fastexcel.reader.ReadableWorkbook;
-import org.dhatim.fastexcel.reader.ReadingOptions;
-import org.dhatim.fastexcel.reader.Row;
-import org.dhatim.fastexcel.reader.Sheet;
+import tributary.shaded.fastexcel.reader.Cell;
+import tributary.shaded.fastexcel.reader.ReadableWorkbook;
+import tributary.shaded.fastexcel.reader.ReadingOptions;
+import tributary.shaded.fastexcel.reader.Row;
+import tributary.shaded.fastexcel.reader.Sheet;
 
 /** One sheet of an Excel workbook. A row is at least as long as each row before it. */
 final class WorkbookRows implements TypedRows {

@@ -2,22 +2,18 @@ package io.tributary.client.data.images;
 
 import static io.tributary.client.data.images.ImageLimits.require;
 
-import com.twelvemonkeys.imageio.plugins.jpeg.JPEGImageReaderSpi;
-import com.twelvemonkeys.imageio.plugins.tiff.TIFFImageReaderSpi;
-import com.twelvemonkeys.imageio.plugins.webp.WebPImageReaderSpi;
 import java.awt.image.BufferedImage;
 import java.awt.image.Raster;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.imageio.ImageReader;
-import javax.imageio.spi.IIORegistry;
-import javax.imageio.spi.ImageReaderSpi;
 import javax.imageio.stream.MemoryCacheImageInputStream;
+import tributary.shaded.twelvemonkeys.imageio.plugins.tiff.TIFFImageReaderSpi;
+import tributary.shaded.twelvemonkeys.imageio.plugins.webp.WebPImageReaderSpi;
 
 /** The decoders, each chosen by name: a plug-in on the class path must not change any pixel. */
 enum Codec {
@@ -99,19 +95,8 @@ enum Codec {
     } else if (this == WEBP) {
       return new WebPImageReaderSpi().createReaderInstance(null);
     } else if (this == LOSSLESS_JPEG) {
-      ImageReaderSpi provider =
-          IIORegistry.getDefaultInstance().getServiceProviderByClass(JPEGImageReaderSpi.class);
-      require(provider != null, "ImageIO has not found the plug-in for lossless JPEG");
-      return provider.createReaderInstance();
+      return PrivateImageIo.anyJpeg();
     }
-    return IIORegistry.getDefaultInstance()
-        .getServiceProviders(
-            ImageReaderSpi.class,
-            provider ->
-                provider.getClass().getModule().equals(ImageReader.class.getModule())
-                    && List.of(((ImageReaderSpi) provider).getFormatNames()).contains(name()),
-            false)
-        .next()
-        .createReaderInstance();
+    return PrivateImageIo.ofJava(name()).createReaderInstance();
   }
 }

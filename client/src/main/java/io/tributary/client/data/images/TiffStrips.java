@@ -1,15 +1,15 @@
 package io.tributary.client.data.images;
 
-import com.twelvemonkeys.imageio.metadata.Directory;
-import com.twelvemonkeys.imageio.metadata.Entry;
-import com.twelvemonkeys.imageio.metadata.tiff.TIFF;
-import com.twelvemonkeys.imageio.metadata.tiff.TIFFReader;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.lang.reflect.Array;
 import java.util.stream.IntStream;
 import javax.imageio.stream.ImageInputStream;
 import javax.imageio.stream.MemoryCacheImageInputStream;
+import tributary.shaded.twelvemonkeys.imageio.metadata.Directory;
+import tributary.shaded.twelvemonkeys.imageio.metadata.Entry;
+import tributary.shaded.twelvemonkeys.imageio.metadata.tiff.TIFF;
+import tributary.shaded.twelvemonkeys.imageio.metadata.tiff.TIFFReader;
 
 /** Checks the sizes of the strips of an uncompressed TIFF. */
 final class TiffStrips {

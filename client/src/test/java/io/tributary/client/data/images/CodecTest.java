@@ -4,14 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import java.awt.image.BufferedImage;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
+import javax.imageio.IIOImage;
 import javax.imageio.ImageIO;
+import javax.imageio.ImageWriteParam;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
@@ -139,5 +143,30 @@ class CodecTest {
     assertThatIOException().isThrownBy(() -> levels(withEnd(file, 100, new byte[900]), 1));
     byte[] repeated = Arrays.copyOfRange(file, file.length - 90, file.length - 2);
     assertThatIOException().isThrownBy(() -> levels(withEnd(file, 30, repeated), 1));
+  }
+
+  @Test
+  void shouldReadJpegWithinTiffAsJavaDoesWithoutRegisteringAReader() throws IOException {
+    BufferedImage image = new BufferedImage(16, 16, BufferedImage.TYPE_BYTE_GRAY);
+    image.getRaster().setPixels(0, 0, 16, 16, IntStream.range(0, 256).toArray());
+    var writer = ImageIO.getImageWritersByFormatName("tiff").next();
+    var settings = writer.getDefaultWriteParam();
+    settings.setCompressionMode(ImageWriteParam.MODE_EXPLICIT);
+    settings.setCompressionType("JPEG");
+    ByteArrayOutputStream file = new ByteArrayOutputStream();
+    try (var out = ImageIO.createImageOutputStream(file)) {
+      writer.setOutput(out);
+      writer.write(null, new IIOImage(image, null, null), settings);
+    }
+    assertThat(Codec.TIFF.image(file.toByteArray()).getRGB(0, 0, 16, 16, null, 0, 16))
+        .isEqualTo(
+            ImageIO.read(new ByteArrayInputStream(file.toByteArray()))
+                .getRGB(0, 0, 16, 16, null, 0, 16));
+    for (String format : List.of("jpeg", "tiff")) {
+      assertThat(ImageIO.getImageReadersByFormatName(format))
+          .toIterable()
+          .singleElement()
+          .matches(reader -> reader.getClass().getModule().isNamed());
+    }
   }
 }

@@ -6,10 +6,10 @@ import java.io.IOException;
 import java.io.Reader;
 import java.io.UncheckedIOException;
 import java.util.Iterator;
-import org.apache.commons.csv.CSVException;
-import org.apache.commons.csv.CSVFormat;
-import org.apache.commons.csv.CSVParser;
-import org.apache.commons.csv.CSVRecord;
+import tributary.shaded.commons.csv.CSVException;
+import tributary.shaded.commons.csv.CSVFormat;
+import tributary.shaded.commons.csv.CSVParser;
+import tributary.shaded.commons.csv.CSVRecord;
 
 /**
  * Parses CSV (RFC 4180). Where quotes do not fit together, the start of the next row is unknown:

@@ -1,0 +1,18 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.tributary</groupId>
+    <artifactId>tributary-natives-parent</artifactId>
+    <version>0.4.0</version>
+  </parent>
+  <artifactId>tributary-natives-macosx-x86_64</artifactId>
+  <packaging>pom</packaging>
+  <name>Tributary's natives for macosx-x86_64</name>
+
+  <properties>
+    <natives.platform>macosx-x86_64</natives.platform>
+    <nd4j.cpu.classifier>macosx-x86_64-onednn-avx2</nd4j.cpu.classifier>
+    <onednn.scope>test</onednn.scope>
+  </properties>
+</project>

@@ -1,0 +1,100 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.tributary</groupId>
+    <artifactId>tributary-parent</artifactId>
+    <version>0.4.0</version>
+  </parent>
+  <artifactId>tributary-predict</artifactId>
+  <name>Tributary predict</name>
+  <description>The part of tributary-client that a service needs to predict, on any platform.</description>
+
+  <properties>
+    <!-- It has no classes. -->
+    <lint.skip>true</lint.skip>
+  </properties>
+
+  <dependencies>
+    <!-- It is our only artefact here, so that Maven prefers those that a project declares beside it. -->
+    <dependency>
+      <groupId>io.tributary</groupId>
+      <artifactId>tributary-client</artifactId>
+      <exclusions>
+        <exclusion><groupId>io.tributary</groupId><artifactId>tributary-certs</artifactId></exclusion>
+        <exclusion><groupId>io.tributary</groupId><artifactId>tributary-natives</artifactId></exclusion>
+        <exclusion><groupId>io.tributary</groupId><artifactId>tributary-nd4j-libraries</artifactId></exclusion>
+        <exclusion><groupId>io.tributary</groupId><artifactId>tributary-transformer</artifactId></exclusion>
+        <exclusion><groupId>com.nimbusds</groupId><artifactId>*</artifactId></exclusion>
+        <exclusion><groupId>io.airlift</groupId><artifactId>*</artifactId></exclusion>
+        <exclusion><groupId>io.micrometer</groupId><artifactId>*</artifactId></exclusion>
+        <exclusion><groupId>io.netty</groupId><artifactId>*</artifactId></exclusion>
+        <exclusion><groupId>org.apache.parquet</groupId><artifactId>*</artifactId></exclusion>
+        <exclusion><groupId>org.bouncycastle</groupId><artifactId>*</artifactId></exclusion>
+        <exclusion><groupId>org.deeplearning4j</groupId><artifactId>*</artifactId></exclusion>
+        <exclusion><groupId>org.nd4j</groupId><artifactId>*</artifactId></exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.bytedeco</groupId>
+      <artifactId>dnnl</artifactId>
+      <version>${dnnl.version}</version>
+      <classifier>linux-x86_64</classifier>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.bytedeco</groupId>
+      <artifactId>opencl</artifactId>
+      <version>${opencl.version}</version>
+      <classifier>linux-x86_64</classifier>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.bytedeco</groupId>
+      <artifactId>javacpp</artifactId>
+      <version>${javacpp.version}</version>
+      <classifier>linux-x86_64</classifier>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.bytedeco</groupId>
+      <artifactId>javacpp</artifactId>
+      <version>${javacpp.version}</version>
+      <classifier>linux-arm64</classifier>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.bytedeco</groupId>
+      <artifactId>javacpp</artifactId>
+      <version>${javacpp.version}</version>
+      <classifier>macosx-x86_64</classifier>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.bytedeco</groupId>
+      <artifactId>javacpp</artifactId>
+      <version>${javacpp.version}</version>
+      <classifier>macosx-arm64</classifier>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.bytedeco</groupId>
+      <artifactId>javacpp</artifactId>
+      <version>${javacpp.version}</version>
+      <classifier>windows-x86_64</classifier>
+      <scope>runtime</scope>
+    </dependency>
+  </dependencies>
+
+  <build>
+    <resources>
+      <resource>
+        <directory>..</directory>
+        <targetPath>META-INF</targetPath>
+        <includes>
+          <include>LICENSE</include>
+        </includes>
+      </resource>
+    </resources>
+  </build>
+</project>
