@@ -49,7 +49,7 @@ public final class BlockStore implements AutoCloseable {
 
   /** Returns a store that ends with the process. */
   public static BlockStore temporary() {
-    return new BlockStore(CipherFile.temporaryDirectory(), CipherFile::temporary);
+    return new BlockStore(TemporaryFile.directory(), CipherFile::temporary);
   }
 
   /** Finds the blocks of an earlier process, up to one that was cut off. */

@@ -3,7 +3,6 @@ package io.tributary.common.spill;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Sha256;
 import java.io.Closeable;
-import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
@@ -25,12 +24,14 @@ final class CipherFile implements Closeable {
   private static final int PIECE = 512;
 
   private final RandomAccessFile file; // one interrupted task would close a channel for all
+  private final Closeable owner;
   private final SecretKeySpec key;
   private final Cipher cipher;
 
   /** A random salt leads the file, so that no two files have one key. */
-  private CipherFile(File name, byte[] secret) throws IOException {
-    this.file = new RandomAccessFile(name, "rw");
+  private CipherFile(RandomAccessFile file, Closeable owner, byte[] secret) throws IOException {
+    this.file = file;
+    this.owner = owner;
     try {
       byte[] salt = random(BLOCK);
       if (file.length() < BLOCK) {
@@ -43,7 +44,7 @@ final class CipherFile implements Closeable {
       this.key = new SecretKeySpec(sha256.digest(secret), "AES");
       this.cipher = Cipher.getInstance("AES/CTR/NoPadding");
     } catch (GeneralSecurityException | IOException e) {
-      file.close();
+      owner.close();
       throw new IOException(e.getMessage(), e);
     }
   }
@@ -53,27 +54,14 @@ final class CipherFile implements Closeable {
     if (Files.notExists(path)) {
       DurableFiles.writeOwnerOnly(path, new byte[0]);
     }
-    return new CipherFile(path.toFile(), secret);
+    RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw");
+    return new CipherFile(file, file, secret);
   }
 
   /** Creates a file that ends with this object. Its key exists only in memory. */
   static CipherFile temporary() throws IOException {
-    File name = Files.createTempFile(temporaryDirectory(), "tributary-", null).toFile();
-    try {
-      CipherFile made = new CipherFile(name, random(2 * BLOCK));
-      if (!name.delete()) { // Windows deletes no open file, not even at exit
-        Runtime.getRuntime().addShutdownHook(new Thread(made::close));
-        name.deleteOnExit();
-      }
-      return made;
-    } catch (IOException e) {
-      Files.deleteIfExists(name.toPath());
-      throw e;
-    }
-  }
-
-  static Path temporaryDirectory() {
-    return Path.of(System.getProperty("java.io.tmpdir"));
+    TemporaryFile file = new TemporaryFile();
+    return new CipherFile(file.content(), file, random(2 * BLOCK));
   }
 
   static byte[] random(int count) {
@@ -122,7 +110,7 @@ final class CipherFile implements Closeable {
   @Override
   public synchronized void close() {
     try {
-      file.close();
+      owner.close();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -70,7 +70,7 @@ public final class SpilledBytes {
       }
       throw UserErrorException.failed(
           "the temporary directory %s cannot hold the texts and their tokens (%s, after %d MB): make room there, or name another by TRIBUTARY_JAVA_OPTS=-Djava.io.tmpdir=DIR"
-              .formatted(CipherFile.temporaryDirectory(), e.getMessage(), onDisk / 1_000_000),
+              .formatted(TemporaryFile.directory(), e.getMessage(), onDisk / 1_000_000),
           e);
     }
     onDisk += held;

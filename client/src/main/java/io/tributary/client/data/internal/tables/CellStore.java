@@ -1,20 +1,15 @@
 package io.tributary.client.data.internal.tables;
 
 import io.tributary.client.data.internal.files.DataErrors;
+import io.tributary.common.spill.TemporaryFile;
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/**
- * Rows of four-byte cells. Those beyond a share of the heap lie in a temporary file that has no
- * name, so that it ends with the process.
- */
+/** Rows of four-byte cells. Those beyond a share of the heap lie in a {@link TemporaryFile}. */
 public final class CellStore {
   private static final int MAX_BLOCK_ROWS = 1_024;
   private static final int MAX_BLOCK_CELLS = 1 << 16;
@@ -25,7 +20,7 @@ public final class CellStore {
   private final int shift;
   private final long heldBlocks;
   private final List<int[]> blocks = new ArrayList<>(); // null for one that lies on disk
-  private RandomAccessFile spilled; // closed when this is collected
+  private TemporaryFile spilled; // closed when this is collected
   private int rows;
 
   public CellStore(String path, int width, long roomBytes) {
@@ -54,15 +49,11 @@ public final class CellStore {
   private void spill(int[] block) {
     try {
       if (spilled == null) {
-        Path file = Files.createTempFile("tributary-table-", null);
-        spilled = new RandomAccessFile(file.toFile(), "rw");
-        if (!file.toFile().delete()) {
-          file.toFile().deleteOnExit();
-        }
+        spilled = new TemporaryFile();
       }
       ByteBuffer bytes = ByteBuffer.allocate(block.length * Integer.BYTES);
       bytes.asIntBuffer().put(block);
-      spilled.write(bytes.array());
+      spilled.content().write(bytes.array());
     } catch (IOException e) {
       throw DataErrors.failed(
           "%s does not fit into memory, nor the rest into %s (%s): make room there, or name another directory by TRIBUTARY_JAVA_OPTS=-Djava.io.tmpdir=DIR"
@@ -86,8 +77,8 @@ public final class CellStore {
   private synchronized int[] fromDisk(int row, int column, int count) {
     byte[] bytes = new byte[count * Integer.BYTES];
     try {
-      spilled.seek(((row - heldBlocks * blockRows) * width + column) * Integer.BYTES);
-      spilled.readFully(bytes);
+      spilled.content().seek(((row - heldBlocks * blockRows) * width + column) * Integer.BYTES);
+      spilled.content().readFully(bytes);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
