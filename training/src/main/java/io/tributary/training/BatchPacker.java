@@ -4,6 +4,7 @@ import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.engine.ForwardQueue;
 import io.tributary.training.engine.LanguageModelEngine;
+import io.tributary.training.engine.Pauses;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.finetune.FineTuningEngine;
 import java.util.ArrayList;
@@ -94,6 +95,7 @@ final class BatchPacker<R> implements AutoCloseable {
     long own = one.tokenCount();
     if (examples.size() == size || (!examples.isEmpty() && tokens + own > maxTokens)) {
       submit(queue);
+      Pauses.offerAfter(queue::finish);
     }
     int place = examples.size();
     examples.add(one);

@@ -171,6 +171,7 @@ public final class PooledWindows {
       for (int next = 0; next < document.windows(); next++) {
         if (filled == windows.sequences()) {
           pass.run();
+          Pauses.offer();
           windows.clear();
           filled = 0;
         }

@@ -81,6 +81,23 @@ class PooledWindowsTest {
   }
 
   @Test
+  void aTextInThePausesOfADocumentChangesNoBitOfEither() {
+    TransformerConfig config = model("bert", "classification");
+    float[] weights = TinyCheckpoints.shaken(config.layout(), 1);
+    try (FineTuningEngine engine = new FineTuningEngine(config)) {
+      float[] document = engine.logits(weights, texts(config, 0, 500));
+      float[] text = engine.logits(weights, texts(config, 3, 9));
+      List<float[]> between = new ArrayList<>();
+      Pauses.fillOnThisThread(
+          () -> List.of(() -> between.add(engine.logits(weights, texts(config, 3, 9)))));
+      assertThat(engine.logits(weights, texts(config, 0, 500))).isEqualTo(document);
+      assertThat(between).hasSizeGreaterThan(1).containsOnly(text);
+    } finally {
+      Pauses.fillOnThisThread(List::of);
+    }
+  }
+
+  @Test
   void aDocumentHasTheMeanOfItsWindowsWhateverElseIsInItsBatch() {
     TransformerConfig config = model("bert", "classification");
     float[] weights = TinyCheckpoints.shaken(config.layout(), 1);

@@ -10,6 +10,7 @@ import io.tributary.training.decode.TextGenerator;
 import io.tributary.training.decode.TokenChoice;
 import io.tributary.training.decode.TokenText;
 import io.tributary.training.engine.KeptEngine;
+import io.tributary.training.engine.Pauses;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -67,6 +68,7 @@ final class GreedyBatches implements AutoCloseable {
     GeneratedText[] texts = new GeneratedText[prompts.size()];
     int done = 0;
     while (done < texts.length) {
+      Pauses.offer();
       long fit = maxPositions / (prompts.get(order.get(done)).length + maxTokens);
       batch.clear();
       order.subList(done, texts.length).stream()

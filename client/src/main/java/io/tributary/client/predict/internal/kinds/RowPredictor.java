@@ -10,6 +10,7 @@ import io.tributary.client.predict.Predictor;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.Feature;
+import io.tributary.training.engine.Pauses;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -76,6 +77,7 @@ public abstract sealed class RowPredictor implements Predictor<Map<String, ?>, P
   public final List<Prediction> predictAll(List<? extends Map<String, ?>> rows) {
     List<Prediction> all = new ArrayList<>();
     for (int first = 0; first < rows.size(); first += ROWS_AT_ONCE) {
+      Pauses.offer();
       var part = rows.subList(first, Math.min(rows.size(), first + ROWS_AT_ONCE));
       Iterator<Prediction> answers =
           predictTable(
