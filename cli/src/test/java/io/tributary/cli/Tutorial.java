@@ -7,9 +7,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Runs the {@code sh} blocks of a page in docs/tutorials as a reader does: in order, in one shell.
@@ -37,6 +39,29 @@ trap 'kill $(jobs -p) 2>/dev/null || true; wait' EXIT
             .map(block -> block.group(1))
             .collect(Collectors.joining());
     assertThat(script).as("the commands of %s", page).isNotBlank();
+  }
+
+  private Tutorial(Stream<String> blocks) {
+    script = blocks.collect(Collectors.joining());
+  }
+
+  /** Takes from a page in docs/how-to the first block with each of these phrases. */
+  public static Tutorial ofGuide(String page, String... phrases) throws IOException {
+    List<String> blocks =
+        Pattern.compile("(?ms)^```\\w*\n(.*?)^```$")
+            .matcher(Files.readString(Path.of("../docs/how-to", page + ".md")))
+            .results()
+            .map(block -> block.group(1))
+            .toList();
+    return new Tutorial(
+        Stream.of(phrases)
+            .map(
+                phrase ->
+                    blocks.stream()
+                        .filter(block -> block.contains(phrase))
+                        .findFirst()
+                        .orElseThrow(
+                            () -> new AssertionError(page + " has no block with " + phrase))));
   }
 
   /** Changes what a test cannot take as it stands, such as a port. The page must have it. */

@@ -1,6 +1,7 @@
 package io.tributary.cli.manual;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tributary.cli.Tutorial;
 import java.io.IOException;
@@ -15,19 +16,28 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The tutorials on the invented patients, run from their pages. */
+/** The tutorials and guides on tables, run from their pages on the examples of the distribution. */
 @Tag("slow")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class TableTutorialsIT {
   @TempDir Path directory;
 
   @BeforeEach
-  void copyTheExampleOntoFreePorts() throws IOException {
-    Path copy = Files.createDirectories(directory.resolve("examples/patients"));
-    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      for (Path file : Manual.sources("examples/patients/\\w+\\.(csv|yaml)")) {
+  void copyTheExamplesOntoFreePorts() throws IOException {
+    Path shipped = Path.of(System.getProperty("tributary.dist"));
+    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        var files =
+            Files.find(
+                shipped.resolve("examples"),
+                2,
+                (file, about) ->
+                    about.isRegularFile()
+                        && file.toString().matches(".*/(patients|iris|python)/[^/]+"))) {
+      for (Path file : files.toList()) {
+        Path copy = directory.resolve(shipped.relativize(file));
+        Files.createDirectories(copy.getParent());
         Files.writeString(
-            copy.resolve(file.getFileName()),
+            copy,
             Files.readString(file)
                 .replace("port: 7444", "port: 0")
                 .replace("port: 7443", "port: " + free.getLocalPort()));
@@ -59,5 +69,22 @@ class TableTutorialsIT {
         .content()
         .contains("rounds: 5\n", "cohort: 6\n");
     assertThat(Files.readAllLines(experiment.resolve("study/report-runs.csv"))).hasSize(1 + 8);
+  }
+
+  @Test
+  @Tag("release")
+  void theGuideToOwnNetworksTrainsAtSitesAndInASimulation() throws Exception {
+    Path python =
+        Path.of(System.getenv().getOrDefault("TRIBUTARY_TEST_PYTHON", "/usr/bin/python3"));
+    assumeTrue(
+        Files.isExecutable(python)
+            && new ProcessBuilder(python.toString(), "-c", "import numpy").start().waitFor() == 0,
+        "needs Python with NumPy");
+    assertThat(
+            Tutorial.ofGuide("trainers", "--config south.yaml", "numpy_mlp.py all.csv")
+                .with("PATH", python.getParent() + ":" + System.getenv("PATH"))
+                .run(directory.resolve("examples/iris")))
+        .contains("job iris completed");
+    assertThat(directory.resolve("examples/iris/south-home/finished")).isNotEmptyDirectory();
   }
 }
