@@ -12,7 +12,6 @@ import io.tributary.common.runtime.Daemons;
 import io.tributary.common.signon.Attempts.Attempt;
 import io.tributary.common.system.Proxies;
 import io.tributary.common.system.TrustedRoots;
-import io.tributary.common.tls.PemFiles;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -127,7 +126,7 @@ public final class SingleSignOn implements AutoCloseable {
       throw UserErrorException.usage(
           "admin.sign-on.ca is " + file + ", which is no file: state the provider's root as PEM");
     }
-    return PemFiles.certificates(file);
+    return TrustedRoots.ofFile(file);
   }
 
   private void probe() {

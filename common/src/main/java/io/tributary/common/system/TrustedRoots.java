@@ -3,15 +3,11 @@ package io.tributary.common.system;
 import static io.tributary.common.config.UserErrorException.failed;
 
 import io.tributary.common.config.OneLine;
-import java.io.BufferedInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
-import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,7 +53,7 @@ public final class TrustedRoots {
             file ->
                 Files.isRegularFile(file) && Files.isReadable(file) && file.toFile().length() > 0)
         .findFirst()
-        .map(TrustedRoots::inFile)
+        .map(CaBundle::read)
         .orElse(List.of());
   }
 
@@ -71,17 +67,13 @@ public final class TrustedRoots {
     }
   }
 
-  private static List<X509Certificate> inFile(Path file) {
-    try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
-      return CertificateFactory.getInstance("X.509").generateCertificates(in).stream()
-          .map(X509Certificate.class::cast)
-          .toList();
-    } catch (IOException | CertificateException e) {
-      throw failed(
-          "the system's CAs in %s cannot be read (%s): it must be a PEM file of certificates"
-              .formatted(file, OneLine.of(e)),
-          e);
+  /** The authorities in a file that a setting names as the only ones to trust. */
+  public static List<X509Certificate> ofFile(Path file) {
+    List<X509Certificate> roots = CaBundle.read(file);
+    if (roots.isEmpty()) {
+      throw failed(file + " holds no readable certificate: it must be PEM (BEGIN CERTIFICATE)");
     }
+    return roots;
   }
 
   /** Makes sockets that trust only these roots. */
