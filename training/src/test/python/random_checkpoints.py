@@ -51,6 +51,7 @@ MODELS: dict[str, tuple[str, dict[str, Any]]] = {
     "camembert": ("CamembertForMaskedLM", ROBERTA),
     "modernbert": ("ModernBertForMaskedLM", {**MODERNBERT, "classifier_pooling": "mean"}),
     "modernbert-bare": ("ModernBertModel", MODERNBERT),
+    "modernbert-silu": ("ModernBertModel", {**MODERNBERT, "classifier_activation": "silu"}),
     "modernbert-tagger": ("ModernBertForTokenClassification", {**MODERNBERT, **TAGS}),
 }
 

@@ -70,6 +70,7 @@ public final class FineTuningDefaults {
     ROUNDS_BY_SIZE(Release.F0BE87FC, Sites.ALL),
     SOLVED_TABLE(Release.F0BE87FC, Sites.NEWER),
     BALANCED_ROUNDS(Release.E80562DA, Sites.ALL),
+    NATIVE_ENCODERS_2(Release.E80562DA, Sites.NEWER),
     PRIVATE_ANSWERS(Release.E80562DA, Sites.ALL),
     NOISY_HEAD_2(Release.E80562DA, Sites.NEWER),
     /** The planner applies this and the next one, if no site is lost by them. */
@@ -203,7 +204,10 @@ public final class FineTuningDefaults {
     boolean needsPyTorch =
         stated.start() != null
             ? Architecture.of(stated.start()).isPresent()
-            : lacksBiases || !stated.takes(NewDefault.NATIVE_ENCODERS);
+            : lacksBiases
+                || !stated.takes(NewDefault.NATIVE_ENCODERS)
+                || (PyTorchEncoders.needsSecondVersion(read.model().base())
+                    && !stated.takes(NewDefault.NATIVE_ENCODERS_2));
     return needsPyTorch ? PyTorchEncoders.describe(read) : read;
   }
 

@@ -37,6 +37,14 @@ public final class PyTorchEncoders {
         && (base.variant().camembert() != null || base.variant().modernBert() != null);
   }
 
+  /** Whether it is a ModernBERT that release 0.3.0 still gave to PyTorch. */
+  public static boolean needsSecondVersion(@Nullable BaseModel base) {
+    return base != null
+        && base.variant() != null
+        && base.variant().modernBert() != null
+        && base.variant().modernBert().siluHead() != null;
+  }
+
   /** Returns any other checkpoint as it is. */
   public static Pretrained describe(Pretrained read) {
     return isNative(read.model().base())

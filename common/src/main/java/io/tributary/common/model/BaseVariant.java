@@ -1,5 +1,6 @@
 package io.tributary.common.model;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.config.Checks;
 
 /**
@@ -30,9 +31,21 @@ public record BaseVariant(
    * @param globalEvery every so many layers, from the first, attend to all tokens
    * @param localRadius how far a token sees to each side in the other layers
    * @param meanPooling whether its classifier reads the mean of the tokens, and not the first
+   * @param siluHead whether its head has SiLU, and not GELU. Null for a checkpoint that the
+   *     built-in engine of release 0.3.0 reads, which has GELU
    */
   public record ModernBert(
-      int globalEvery, int localRadius, double localRotaryBase, boolean meanPooling) {
+      int globalEvery,
+      int localRadius,
+      double localRotaryBase,
+      boolean meanPooling,
+      @JsonInclude(JsonInclude.Include.NON_NULL) Boolean siluHead) {
+    /** One whose head has GELU. */
+    public ModernBert(
+        int globalEvery, int localRadius, double localRotaryBase, boolean meanPooling) {
+      this(globalEvery, localRadius, localRotaryBase, meanPooling, null);
+    }
+
     /** Checks the sizes. */
     public ModernBert {
       Checks.atLeast("model.base.variant.modern-bert.global-every", globalEvery, 1);

@@ -13,5 +13,6 @@ public enum Activation {
   /** GELU's approximation by tanh. */
   GELU_TANH,
   TANH,
-  RELU
+  RELU,
+  SILU
 }

@@ -111,7 +111,7 @@ public interface Backend extends AutoCloseable {
   void activationBackward(
       Activation kind, Tensor input, Tensor output, Tensor gradOutput, Tensor gradInput);
 
-  /** The activation in a head's hidden layer: tanh, ReLU or GELU. */
+  /** The activation in a head's hidden layer: tanh, ReLU, SiLU or GELU. */
   void headActivation(Activation kind, Tensor input, Tensor output);
 
   /** Turns the output's gradient into the input's, in place. */

@@ -1,5 +1,6 @@
 package io.tributary.training.finetune;
 
+import io.tributary.common.model.BaseVariant;
 import io.tributary.common.model.FeedForwardRules;
 import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TransformerConfig;
@@ -8,7 +9,7 @@ import io.tributary.training.backend.Tensor;
 
 /**
  * The hidden layer of an encoder's head, from (rows, d) to (rows, d): a pooler with tanh or ReLU,
- * or for masked tokens and in ModernBERT a layer with GELU and a norm.
+ * or for masked tokens and in ModernBERT a layer with GELU or SiLU, and a norm.
  */
 final class HeadLayer {
   private final Workspace space;
@@ -39,7 +40,11 @@ final class HeadLayer {
 
   /** For masked tokens it is the GELU of the blocks, but RoBERTa's is always the exact one. */
   private static Activation activation(TransformerConfig config) {
-    if (!config.head().languageModel() && config.variant().modernBert() == null) {
+    BaseVariant.ModernBert modern = config.variant().modernBert();
+    if (modern != null) {
+      return Boolean.TRUE.equals(modern.siluHead()) ? Activation.SILU : Activation.GELU_ERF;
+    }
+    if (!config.head().languageModel()) {
       return config.variant().reluPooler() ? Activation.RELU : Activation.TANH;
     }
     return config.feedForward().kind() == FeedForwardRules.Kind.GELU

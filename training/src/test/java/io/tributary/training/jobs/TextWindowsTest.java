@@ -15,6 +15,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class TextWindowsTest {
   private static final String CLASSES = "classes: [a, b]";
@@ -87,5 +89,23 @@ class TextWindowsTest {
                 .model()
                 .base())
         .isEqualTo(older.model().base());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"classifier_activation, silu", "position_embedding_type, relative_key_query"})
+  void aVariantThatReleasesGaveToPyTorchFallsBackToItWithItsWindow(String key, String value)
+      throws IOException {
+    Path config =
+        FamilyCheckpoints.write("modernbert", 2, directory.resolve(value)).resolve("config.json");
+    Files.writeString(
+        config, Files.readString(config).replace("{", "{\"%s\": \"%s\",".formatted(key, value)));
+    Submission today =
+        StatedJobs.submission(
+            stated(value, CLASSES), () -> 2, any -> Optional.empty(), Optional.empty());
+    assertThat(today.job().model().base().variant().modernBert().siluHead())
+        .isEqualTo(value.equals("silu"));
+    JobSpec older = today.fallbacks().get(0);
+    assertThat(older.model().base().architecture().type()).isEqualTo("modernbert");
+    assertThat(older.model().head().window()).isEqualTo(162);
   }
 }

@@ -77,6 +77,15 @@ class TransformersOracleTest {
   }
 
   @Test
+  @Tag("release")
+  void soDoesGraniteWhoseNewHeadHasSilu() throws Exception {
+    add("lora", CLASSES, "ibm-granite/granite-embedding-small-english-r2");
+    backend = BackendKind.ND4J;
+    add("lora", TAGS, "ibm-granite/granite-embedding-small-english-r2");
+    assertAllHold();
+  }
+
+  @Test
   void realMiniLmAndRandomCheckpointsAnswerAndLearnAsInTransformers() throws Exception {
     python("random_checkpoints.py", List.of(directory));
     add("lora", CLASSES, "sentence-transformers/all-MiniLM-L6-v2");
@@ -88,11 +97,11 @@ class TransformersOracleTest {
     add("full", "", "qwen2", "qwen3");
     add("full", MASKED, "roberta");
     add("full", CLASSES, "bert", "distilbert");
-    add("lora", CLASSES, "camembert", "modernbert", "modernbert-bare");
+    add("lora", CLASSES, "camembert", "modernbert", "modernbert-bare", "modernbert-silu");
     add("lora", "", "modernbert-tagger");
     add("full", MASKED, "camembert", "modernbert");
     backend = BackendKind.ND4J;
-    add("full", CLASSES, "camembert", "modernbert");
+    add("full", CLASSES, "camembert", "modernbert", "modernbert-silu");
     add("lora", CLASSES, "sentence-transformers/all-MiniLM-L6-v2");
     add("lora", "", "llama3", "qwen2", "qwen3-tagger", "roberta-vocabulary");
     add("full", "", "qwen3");

@@ -71,6 +71,10 @@ public record SiteVersion(List<String> capabilities) {
               Caller.ENCODERS,
               "ModernBERT and CamemBERT without PyTorch",
               job -> PyTorchEncoders.isNative(job.model().base())),
+          new Need(
+              "encoders/2",
+              "this ModernBERT without PyTorch",
+              job -> PyTorchEncoders.needsSecondVersion(job.model().base())),
           new Need(Caller.MIN_PASSES, TunedDefaults::spreadsPasses),
           new Need(
               Caller.TABLES_2,

@@ -162,6 +162,12 @@ final class CpuActivations {
             y[i] = bySlope ? y[i] * (1 - tanh * tanh) : tanh;
           }
         }
+        case SILU -> {
+          for (int i = 0; i < width; i++) {
+            float sigmoid = (float) (1 / (1 + StrictMath.exp(-x[i])));
+            y[i] *= bySlope ? sigmoid * (1 + x[i] * (1 - sigmoid)) : sigmoid;
+          }
+        }
         case GELU_ERF, GELU_TANH ->
             (kind == Activation.GELU_TANH ? GeluTable.BY_TANH : GeluTable.BY_ERF)
                 .multiply(bySlope, x, new float[width], new float[width], y, width);

@@ -26,7 +26,7 @@ final class Nd4jActivations {
         ops.multiply(output, gate, output);
         ops.multiply(output, half(input, 1), output);
       }
-      case GELU_ERF, GELU_TANH -> {
+      case GELU_ERF, GELU_TANH, SILU -> {
         cumulative(kind, input, output);
         ops.multiply(output, input, output);
       }
@@ -60,7 +60,7 @@ final class Nd4jActivations {
         ops.multiply(output, half(x, 1), output);
         return;
       }
-      case GELU_ERF, GELU_TANH -> { // Φ + x · Φ′
+      case GELU_ERF, GELU_TANH, SILU -> { // Φ + x · Φ′
         cumulative(kind, x, output);
         density(kind, x, output, derivative);
         ops.multiply(derivative, x, derivative);
@@ -101,13 +101,18 @@ final class Nd4jActivations {
     ops.multiply(output, up, output);
   }
 
-  /** Φ of GELU = x · Φ(x). In the form with tanh, (1 + tanh u) / 2 is the sigmoid of 2u. */
+  /**
+   * Φ of GELU = x · Φ(x). In the form with tanh, (1 + tanh u) / 2 is the sigmoid of 2u. For SiLU, Φ
+   * is the sigmoid of x.
+   */
   private void cumulative(Activation kind, Nd4jTensor x, Nd4jTensor result) {
     if (kind == Activation.GELU_ERF) {
       ops.multiply(x, Math.sqrt(0.5), result);
       ops.apply(Function.ERF, result, result);
       ops.add(result, 1, result);
       ops.multiply(result, 0.5, result);
+    } else if (kind == Activation.SILU) {
+      ops.apply(Function.SIGMOID, x, result);
     } else {
       quadratic(x, GeluTable.CUBIC, result);
       ops.multiply(result, x, result);
@@ -122,6 +127,9 @@ final class Nd4jActivations {
       ops.multiply(result, -0.5, result);
       ops.apply(Function.EXP, result, result);
       ops.multiply(result, 1 / Math.sqrt(2 * Math.PI), result);
+    } else if (kind == Activation.SILU) {
+      ops.oneMinus(cumulative, result);
+      ops.multiply(result, cumulative, result);
     } else { // Φ · (1 − Φ) · 2u′
       Nd4jTensor slope = buffers.take("activation.term", x.shape());
       quadratic(x, 3 * GeluTable.CUBIC, slope);

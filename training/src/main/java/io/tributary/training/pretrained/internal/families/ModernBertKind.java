@@ -38,17 +38,20 @@ public final class ModernBertKind implements ModelKind {
     for (String key : List.of("attention_bias", "mlp_bias", "norm_bias", "classifier_bias")) {
       config.requireOff(key, "a ModernBERT with biases");
     }
-    for (String key : List.of("hidden_activation", "classifier_activation")) {
-      config.choice(key, "gelu", Map.of("gelu", true));
-    }
+    config.choice("hidden_activation", "gelu", Map.of("gelu", true));
+    // This counts in a checkpoint without a head too, since transformers builds the new head by it.
+    boolean siluHead =
+        config.choice(
+            "classifier_activation", "gelu", Map.of("gelu", false, "silu", true, "swish", true));
     if (!config.flag("decoder_bias", true)) {
       throw config.refused("decoder_bias", "an output layer without a bias is not supported");
     }
     config.requireAbsent("rope_scaling", "scaling the positions of ModernBERT");
     config.requireAbsent("quantization_config", "a quantized model");
     // Published files have these keys, which change no logit in transformers.
-    config.choice(
-        "position_embedding_type", "absolute", Map.of("absolute", true, "sans_pos", true));
+    boolean refusedEarlier =
+        config.has("position_embedding_type")
+            && !config.text("position_embedding_type").matches("absolute|sans_pos");
     boolean unusedSparse = config.flag("sparse_prediction", false);
     double unusedIndex = config.number("sparse_pred_ignore_index", 0);
     this.variant =
@@ -64,7 +67,8 @@ public final class ModernBertKind implements ModelKind {
                 config.size("global_attn_every_n_layers", 3),
                 config.size("local_attention", 128) / 2,
                 rotaryBase(LOCAL, "local_rope_theta", 10_000),
-                config.choice("classifier_pooling", "cls", Map.of("cls", false, "mean", true))));
+                config.choice("classifier_pooling", "cls", Map.of("cls", false, "mean", true)),
+                (siluHead || refusedEarlier) ? siluHead : null));
     requireRegularLayers();
   }
 
