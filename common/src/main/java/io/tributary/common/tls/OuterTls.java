@@ -8,9 +8,6 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.system.TrustedRoots;
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
@@ -26,8 +23,6 @@ import javax.net.ssl.SSLException;
  * {@link TlsContexts} runs inside it, and relies on nothing here.
  */
 public final class OuterTls {
-  /** A system's whole bundle has a few hundred KiB. */
-  private static final int MAX_BUNDLE_BYTES = 4 << 20;
 
   private static final Pattern OTHER_HOST =
       Pattern.compile("No (subject alternative|name matching)");
@@ -43,7 +38,7 @@ public final class OuterTls {
    * @throws UserErrorException when the file is unusable
    */
   public static SslContext context(Path ca) {
-    return ca == null ? ofSystem() : trusting(bundle(ca));
+    return ca == null ? ofSystem() : trusting(TrustedRoots.ofFile(ca));
   }
 
   private static synchronized SslContext ofSystem() {
@@ -51,18 +46,6 @@ public final class OuterTls {
       ofSystem = trusting(TrustedRoots.ofSystem(System.getenv()));
     }
     return ofSystem;
-  }
-
-  private static List<X509Certificate> bundle(Path file) {
-    try (InputStream in = Files.newInputStream(file)) {
-      byte[] bytes = in.readNBytes(MAX_BUNDLE_BYTES + 1);
-      if (bytes.length > MAX_BUNDLE_BYTES) {
-        throw failed(file + " is larger than " + MAX_BUNDLE_BYTES + " bytes: it is no PEM file");
-      }
-      return PemFiles.certificates(bytes, file.toString());
-    } catch (IOException e) {
-      throw failed(file + " cannot be read (" + OneLine.of(e) + ")", e);
-    }
   }
 
   private static SslContext trusting(List<X509Certificate> authorities) {

@@ -121,6 +121,9 @@ public record Caller(
   /** The same for ModernBERT and CamemBERT on the built-in engine. */
   public static final String ENCODERS = "encoders/1";
 
+  /** The same for a ModernBERT that states {@code silu-head}. */
+  public static final String ENCODERS_2 = "encoders/2";
+
   /** The same for {@code model.head.window}. */
   public static final String WINDOWS = "windows/1";
 
@@ -158,6 +161,7 @@ public record Caller(
           NOISY_HEADS,
           NOISY_HEADS_2,
           ENCODERS,
+          ENCODERS_2,
           WINDOWS,
           TABLES_2,
           TABLES_3,

@@ -72,7 +72,7 @@ public record SiteVersion(List<String> capabilities) {
               "ModernBERT and CamemBERT without PyTorch",
               job -> PyTorchEncoders.isNative(job.model().base())),
           new Need(
-              "encoders/2",
+              Caller.ENCODERS_2,
               "this ModernBERT without PyTorch",
               job -> PyTorchEncoders.needsSecondVersion(job.model().base())),
           new Need(Caller.MIN_PASSES, TunedDefaults::spreadsPasses),
