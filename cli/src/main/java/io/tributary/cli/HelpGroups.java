@@ -77,7 +77,8 @@ final class HelpGroups {
           List.of(
               new Group("The site", "--data --dir --steward --threads --trainers --new-root"),
               new Group(
-                  "Instead of starting the client as usual", "--no-start --service --until-done"),
+                  "Instead of starting the client as usual",
+                  "--no-start --own-trainer --service --until-done"),
               new Group("The connection", "--proxy --https-ca --require-post-quantum"),
               TEXTS,
               TABLE),

@@ -333,10 +333,21 @@ class JoinTest {
             List.of(),
             false,
             false,
+            false,
             null);
     SiteConfig site =
         SiteConfig.read(new SiteJoin(request, JoinListener.SILENT).join(invitation).file());
     assertThat(Link.of(site.coordinator().route(), site.tls()).failure()).isNull();
+  }
+
+  @Test
+  void aSiteOfAJavaProgramJoinsWithoutDataAndTheCommandCannotStartIt() {
+    assertThat(run(0, invite("north") + " --dir ~north --own-trainer"))
+        .contains("ClientAgent.open")
+        .doesNotContain("client start");
+    assertThat(SiteConfig.read(directory.resolve("north/client.yaml")).data()).isNull();
+    assertThat(run(2, "client start --config ~north/client.yaml"))
+        .contains("client.yaml: data is missing");
   }
 
   @Test

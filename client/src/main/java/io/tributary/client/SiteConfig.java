@@ -56,8 +56,8 @@ import java.util.stream.Stream;
  * @param coordinator where to connect
  * @param tls this site's certificate and key, and the root it trusts
  * @param home state directory of this process alone
- * @param data where the site's texts are, and in what shape; a file must state it unless it names
- *     trainers, a program whose trainers bring their own data need not
+ * @param data where the site's texts are, and in what shape; null if its trainers bring their own
+ *     data
  * @param policy what a coordinator may ask of this site
  * @param reconnect how the site waits between attempts to connect
  * @param training what the site chooses of its own training
@@ -455,10 +455,6 @@ public record SiteConfig(
    */
   public static SiteConfig read(Path file) {
     SiteConfig stated = ConfigReader.readYaml(file, SiteConfig.class);
-    if (stated.data() == null && stated.trainers().isEmpty() && stated.datasets().isEmpty()) {
-      throw new UserErrorException(
-          UserErrorException.Kind.USAGE, file + ": data is missing: the site's file must state it");
-    }
     SiteConfig config =
         StatedPolicies.of(stated, ConfigReader.readYamlKeys(file))
             .resolvedAgainst(file.toAbsolutePath().normalize().getParent());

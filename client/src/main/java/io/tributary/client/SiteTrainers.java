@@ -272,7 +272,7 @@ public final class SiteTrainers implements LocalTrainer {
     if (config.data() == null && dataset.byProgram.isEmpty()) {
       throw new UserErrorException(
           UserErrorException.Kind.USAGE,
-          "this site has neither data nor trainers: state one of them, or open it with a trainer");
+          "data is missing: the site's file must state data or trainers, unless a Java program gives its own trainer by AgentOptions.with");
     }
     dataset.source = config.data();
     dataset.statistics = new Counting(statistics(config), config.policy(), () -> gate);

@@ -76,7 +76,6 @@ class TrainerRulesTest {
         "[{program: net.json, kind: process, command: [a], limits: {task-millis: 0}}] | task-millis",
         "[{program: net.json, kind: pytorch, command: [a]}]           | kind",
         "[{program: net.json, kind: process, comand: [a]}]            | command",
-        "[]                                                           | data is missing",
       })
   void saysWhatIsWrongWithATrainer(String trainers, String words) {
     assertThatThrownBy(() -> site(trainers))
@@ -94,6 +93,7 @@ class TrainerRulesTest {
         "[{program: net.json, kind: process, command: [./none]}]           | none",
         "[{program: net.json, kind: samediff, data: {path: numbers.csv}},"
             + " {program: net.json, kind: samediff, data: {path: numbers.csv}}] | twice",
+        "[] | data is missing",
       })
   void findsBeforeItStartsWhatIsNotThere(String trainers, String words) throws IOException {
     SiteConfig site = site(trainers);

@@ -127,6 +127,12 @@ public final class JoinCommand extends Verb {
     private boolean noStart;
 
     @Option(
+        names = "--own-trainer",
+        description =
+            "Your Java program runs this site with its own trainer. Needs no --data, and starts nothing.")
+    private boolean ownTrainer;
+
+    @Option(
         names = "--service",
         description = "Install a systemd unit for this user, and start that.")
     private boolean service;
@@ -156,6 +162,7 @@ public final class JoinCommand extends Verb {
             postQuantum,
             threads,
             trainers == null ? List.of() : TrainerRules.read(trainers),
+            then.ownTrainer,
             steward,
             newRoot,
             httpsCa);
@@ -174,7 +181,7 @@ public final class JoinCommand extends Verb {
   }
 
   private boolean startsClient() {
-    return !then.service && !then.noStart;
+    return !then.service && !then.noStart && !then.ownTrainer;
   }
 
   private void explain(SiteConfig config, Path file) {
@@ -192,7 +199,7 @@ public final class JoinCommand extends Verb {
             To take private jobs only, or fewer columns, state privacy or policy in %s.
             %5$s
             For one job, exactly:  %s client explain --config %3$s --job JOB.yaml
-            To start this site:    %4$s client start --config %3$s
+            To start this site:    %6$s
 
             """,
             columns == null ? "any part of this data" : "the columns " + columns,
@@ -201,7 +208,12 @@ public final class JoinCommand extends Verb {
             NextSteps.command(),
             config.policy().approval() == SitePolicy.Approval.STEWARD
                 ? "Each job waits until this site's steward approves it, on the site's page or by `client approve`."
-                : "This site approves every job that its policy allows. To have a person approve each one,\nset policy.approval to steward in that file, and start the site again.");
+                : "This site approves every job that its policy allows. To have a person approve each one,\nset policy.approval to steward in that file, and start the site again.",
+            then.ownTrainer
+                ? "pass that file to SiteConfig.read and ClientAgent.open (docs/how-to/from-dl4j.md)"
+                : NextSteps.command()
+                    + " client start --config "
+                    + NextSteps.word(file.toString()));
   }
 
   private final class Printer implements JoinListener {

@@ -329,6 +329,11 @@ final class DoctorCommand extends Verb {
               .formatted(
                   Certificates.owner(own), Certificates.end(own), Certificates.renewal(own)));
       Certificates.warning(own, Instant.now()).ifPresent(warnings::add);
+      if (site.data() == null && site.trainers().isEmpty() && site.datasets().isEmpty()) {
+        warnings.add(
+            config
+                + " states no data, so only a Java program with its own trainer can start this site");
+      }
       for (DataSource data :
           Stream.concat(
                   Stream.of(site.data()),

@@ -182,7 +182,7 @@ final class EvaluateCommand extends Verb {
         Require.stated(
             asked.fitted().orElse(null),
             model
-                + " holds an external network, which only its own program can compute: let its sites evaluate it, by a job with rounds: 0");
+                + " holds an external network, which only its own program can compute: let its sites evaluate it, by a job with rounds: 0, or write it for that program by `tributary model export`");
     Usage.require(
         initialWeights == null, "an analysis has no initial weights: leave out --initial-weights");
     AnalysisRules rules =

@@ -3,13 +3,17 @@ package io.tributary.cli.model;
 import io.tributary.cli.Output;
 import io.tributary.cli.Verb;
 import io.tributary.cli.options.NewOutput;
+import io.tributary.client.predict.internal.kinds.AskedModel;
+import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.base.TextWindows;
 import io.tributary.common.history.Histories;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TuningRules;
+import io.tributary.common.store.NewTarget;
 import io.tributary.common.time.Durations;
+import io.tributary.common.usage.Require;
 import io.tributary.training.chat.Modelfile;
 import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
@@ -17,6 +21,7 @@ import io.tributary.training.peft.AdapterMerge;
 import io.tributary.training.pretrained.CheckpointImport;
 import io.tributary.training.pretrained.PretrainedModel;
 import java.io.File;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
@@ -30,19 +35,33 @@ import picocli.CommandLine.Option;
 @Command(
     name = "export",
     description = {
-      "Write a model for other programs: Hugging Face, llama.cpp, DL4J, ONNX, XGBoost.",
-      "LoRA adapters are merged, except with --format peft. A model that the format cannot hold exactly is refused."
+      "Write a model to deploy, or for Hugging Face, llama.cpp, DL4J, ONNX, XGBoost.",
+      "LoRA adapters are merged, except with --format peft or tributary. A model that the format cannot hold exactly is refused."
           + " See docs/reference/export.md."
     },
     footer = {
       "",
       "Examples:",
+      "  tributary model export --model run --format tributary --out deployed",
+      "  tributary model export --model run --format dl4j --network net.json \\",
+      "    --out net.zip",
       "  tributary model export --model run --format peft --out adapter",
       "  tributary model export --model minilm --format safetensors --out minilm-hf",
       "  tributary model export --model home/runs/NAME/models --format gguf \\",
       "    --type f16 --out model.gguf"
     })
 final class ModelExportCommand extends Verb {
+  /** The library's formats, and our own directory. */
+  enum Format {
+    SAFETENSORS,
+    GGUF,
+    DL4J,
+    ONNX,
+    PEFT,
+    XGBOOST,
+    TRIBUTARY
+  }
+
   @Mixin private Output output;
 
   @Option(
@@ -59,9 +78,9 @@ final class ModelExportCommand extends Verb {
       names = "--format",
       required = true,
       description =
-          "peft (the LoRA adapter of a job with model.from), safetensors (a whole Hugging Face model), gguf (Llama, Qwen), dl4j (LSTM), onnx"
+          "tributary (a folder to deploy, also of a Hugging Face directory or name), peft (the LoRA adapter of a job with model.from), safetensors (a whole Hugging Face model, or your own network's tensors), gguf (Llama, Qwen), dl4j (LSTM, or with --network), onnx"
               + " (tables, and images from scratch) or xgboost (boosted trees).")
-  private ModelExport.Format format;
+  private Format format;
 
   @Option(
       names = "--out",
@@ -76,6 +95,13 @@ final class ModelExportCommand extends Verb {
       names = "--tokenizer",
       description = "The model's tokenizer.json. Default: the one beside the model.")
   private Path tokenizer;
+
+  @Option(
+      names = "--network",
+      paramLabel = "FILE",
+      description =
+          "For --format dl4j: the JSON of your own network, as the sites have it. Use only a file that you trust.")
+  private Path network;
 
   @Option(
       names = "--name-sites",
@@ -95,19 +121,51 @@ final class ModelExportCommand extends Verb {
   @Override
   public Integer call() {
     long start = System.nanoTime();
+    Require.that(
+        network == null || format == Format.DL4J, "--network is for --format dl4j: leave it out");
+    Require.that(
+        type == WeightType.F32 || (network == null && format != Format.TRIBUTARY),
+        "--type is f16 but --format "
+            + shown(format)
+            + " keeps the weights as they are: leave it out");
+    return format == Format.TRIBUTARY ? deploy(start) : convert(start);
+  }
+
+  private int deploy(long start) {
+    ModelDirectory folder =
+        NewOutput.write(
+            out,
+            () -> {
+              NewTarget.requireFreeDirectory(out);
+              return new DeployedFolder(directory, tokenizer).write(out, nameSites);
+            });
+    if (!nameSites && AnalysisState.isOne(folder.description().config())) {
+      err()
+          .println(
+              "warning: the folder holds the whole result of the analysis, with the names of its sites");
+    }
+    return report(folder, null, start);
+  }
+
+  private int convert(long start) {
     ModelDirectory named = new ModelDirectory(directory);
     ModelDirectory model =
-        format == ModelExport.Format.SAFETENSORS && tokenizer == null
+        format == Format.SAFETENSORS && tokenizer == null
             ? CheckpointImport.sourceOf(named).orElse(named)
             : named;
     ModelDescription description = model.description();
     Path beside = directory.resolve(PretrainedModel.TOKENIZER_FILE);
     ModelExport export =
-        ModelExport.plan(description, format, type, tokenizer == null ? beside : tokenizer)
-            .withHistoryOf(named, nameSites);
-    long bytes = write(export, model, description);
+        network != null
+            ? ModelExport.planDl4j(description, network)
+            : ModelExport.plan(
+                description,
+                ModelExport.Format.valueOf(format.name()),
+                type,
+                tokenizer == null ? beside : tokenizer);
+    write(export.withHistoryOf(named, nameSites), model, description);
     Path modelfile =
-        format == ModelExport.Format.GGUF
+        format == Format.GGUF
             ? NewOutput.write(
                 out,
                 () ->
@@ -115,7 +173,7 @@ final class ModelExportCommand extends Verb {
                         description.textConfig(), tokenizer == null ? beside : tokenizer, out))
             : null;
 
-    if (format == ModelExport.Format.XGBOOST && !out.toString().endsWith(".json")) {
+    if (format == Format.XGBOOST && !out.toString().endsWith(".json")) {
       err()
           .println(
               "warning: XGBoost tells the format by the name of the file: let it end in .json");
@@ -123,7 +181,7 @@ final class ModelExportCommand extends Verb {
     if (TuningRules.quantizesBase(description.config())) {
       err()
           .println(
-              format == ModelExport.Format.PEFT
+              format == Format.PEFT
                   ? "note: the adapter was trained on a 4-bit base: for the same answers, load the base with BitsAndBytesConfig(load_in_4bit=True, bnb_4bit_quant_type=\"nf4\", bnb_4bit_use_double_quant=True)"
                   : "warning: the adapter was trained on a 4-bit base but is merged into the base as it is stored, so the answers differ somewhat: --format peft keeps them");
     }
@@ -133,6 +191,19 @@ final class ModelExportCommand extends Verb {
               "warning: this model reads a text in windows of %d tokens. A plain pipeline of transformers does not, so it may answer longer texts differently: use the code in %s%n",
               TextWindows.length(description.model()), out.resolve("README.md"));
     }
+    if (format == Format.PEFT) {
+      noteMissingBase(description.config().base());
+    }
+    if (DeployedFolder.lacksPersonalTensors(
+        new AskedModel(directory, description, () -> model.weights(description)))) {
+      err()
+          .println(
+              "warning: the job has model.personal, and the coordinator's model has these tensors untrained: export the one under finished/ in a site's home");
+    }
+    return report(named, modelfile, start);
+  }
+
+  private int report(ModelDirectory named, @Nullable Path modelfile, long start) {
     Histories.of(named).warnings().forEach(warning -> err().println("warning: " + warning));
     if (nameSites
         && Histories.of(named).jobs().stream()
@@ -141,16 +212,13 @@ final class ModelExportCommand extends Verb {
           .println(
               "note: this copy of the model does not know the names of all its sites. The one from `tributary job fetch` knows those of its coordinator");
     }
-    if (format == ModelExport.Format.PEFT) {
-      noteMissingBase(description.config().base());
-    }
     Exported exported =
         new Exported(
             out.toString(),
             shown(format),
             shown(type),
             named.description().digest(),
-            bytes,
+            NewOutput.write(out, this::writtenBytes),
             (System.nanoTime() - start) / NANOS,
             modelfile == null ? null : modelfile.toString());
     return output.print(
@@ -191,18 +259,20 @@ final class ModelExportCommand extends Verb {
     return value.name().toLowerCase(Locale.ROOT);
   }
 
-  private long write(ModelExport export, ModelDirectory model, ModelDescription description) {
-    return NewOutput.write(
-        out,
-        () -> {
-          export.requireFree(out);
-          export.write(model.weights(description), out);
-          try (Stream<Path> files = Files.walk(out)) {
-            return files
-                .filter(Files::isRegularFile)
-                .mapToLong(file -> file.toFile().length())
-                .sum();
-          }
-        });
+  private void write(ModelExport export, ModelDirectory model, ModelDescription description) {
+    Path unused =
+        NewOutput.write(
+            out,
+            () -> {
+              export.requireFree(out);
+              export.write(model.weights(description), out);
+              return out;
+            });
+  }
+
+  private long writtenBytes() throws IOException {
+    try (Stream<Path> files = Files.walk(out)) {
+      return files.filter(Files::isRegularFile).mapToLong(file -> file.toFile().length()).sum();
+    }
   }
 }

@@ -162,14 +162,7 @@ final class PredictCommand extends Verb {
     Usage.require(
         !ofAnalysis || !explain,
         "--explain is for neural networks: `tributary model show` prints the coefficients or feature importance of an analysis");
-    Usage.require(
-        writes
-            || ofAnalysis
-            || table != null
-            || (description.config() instanceof TextModelConfig texts
-                && !texts.head().languageModel()),
-        model
-            + " holds no model of tables, and none that labels or writes texts: fine-tune it for a task first. An external network needs its own program");
+    asked.requirePredicts();
     boolean ofImages = VisionRules.of(description.config()).isPresent();
     Usage.require(
         !ofImages || (!explain && text == null),

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  *     label}
  * @param postQuantum whether to allow only the post-quantum key exchange
  * @param trainers which bring their own data; may be empty
+ * @param ownTrainer whether a Java program will give the site its trainer, so that it needs no data
  * @param steward whether a person at the site approves each job
  * @param newRoot whether a site that has joined before may move to another root
  * @param httpsCa the authority of an ingress's own certificate; by default the system's
@@ -26,6 +27,7 @@ public record JoinRequest(
     boolean postQuantum,
     @Nullable Integer threads,
     List<TrainerRules> trainers,
+    boolean ownTrainer,
     boolean steward,
     boolean newRoot,
     @Nullable Path httpsCa) {}

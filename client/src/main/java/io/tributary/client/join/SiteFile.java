@@ -49,9 +49,10 @@ final class SiteFile {
   }
 
   SiteConfig configuration(Route route) {
-    if (request.data() == null && (request.trainers().isEmpty() || !request.dataKeys().isEmpty())) {
+    boolean hasTrainer = request.ownTrainer() || !request.trainers().isEmpty();
+    if (request.data() == null && (!hasTrainer || !request.dataKeys().isEmpty())) {
       throw usage(
-          "--data is missing: name this site's table, or a directory of its texts. If its own trainers load the data, give only --trainers");
+          "--data is missing: name this site's table, or a directory of its texts. If its own trainers load the data, give only --trainers, or --own-trainer for a Java program");
     }
 
     return Require.checked(

@@ -9,7 +9,6 @@ import io.tributary.client.predict.internal.kinds.PixelPredictor;
 import io.tributary.client.predict.internal.kinds.RowPredictor;
 import io.tributary.client.predict.internal.kinds.TextPredictor;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.job.Objective;
 import io.tributary.common.model.KebabCase;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDirectory;
@@ -49,16 +48,7 @@ public final class TrainedModel {
   private final OutputDecoder outputs;
 
   private TrainedModel(AskedModel asked) {
-    ModelConfig config = asked.description().config();
-    Require.that(
-        config instanceof TextModelConfig
-            || config instanceof TableConfig
-            || asked.fitted().isPresent(),
-        asked.path() + " holds an external network, which only its own program can compute");
-    Require.that(
-        !(config instanceof TextModelConfig)
-            || Objective.of(config) != Objective.MASKED_LANGUAGE_MODEL,
-        asked.path() + " has no head that writes or labels texts: fine-tune it for a task first");
+    asked.requirePredicts();
     float[] weights = asked.weights().get(); // a running job deletes them after its next rounds
     this.model = new AskedModel(asked.path(), asked.description(), () -> weights);
     this.outputs = new OutputDecoder(model, null);

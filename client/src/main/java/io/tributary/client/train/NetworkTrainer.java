@@ -3,6 +3,7 @@ package io.tributary.client.train;
 import io.tributary.client.data.NumericTable;
 import io.tributary.client.data.Records;
 import io.tributary.client.data.internal.files.DataProblems;
+import io.tributary.common.config.ThreadsVariable;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.tensor.Layout;
@@ -49,13 +50,13 @@ public final class NetworkTrainer implements LocalTrainer {
   private final int threads;
 
   /**
-   * Trains on whatever a user's own code gives.
+   * Trains on whatever a user's own code gives, on {@code TRIBUTARY_THREADS} or all cores.
    *
    * @param file describes the network
    * @param examples such as {@code NetworkExamples.ofDataSets(() -> iterator)}
    */
   public NetworkTrainer(ProgramFile file, NetworkKind kind, NetworkExamples examples) {
-    this(file, kind, job -> examples, null, Runtime.getRuntime().availableProcessors());
+    this(file, kind, job -> examples, null, ThreadsVariable.orAllCores());
   }
 
   /**

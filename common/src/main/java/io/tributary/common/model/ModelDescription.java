@@ -124,7 +124,7 @@ public record ModelDescription(
             + run
             + (table != null
                 ? " reads tables, not texts: `tributary predict` uses it"
-                : " is an external network: only the programs of its sites can compute it"));
+                : " is an external network, which only its own program can compute: `tributary model export` writes it for that"));
   }
 
   /**

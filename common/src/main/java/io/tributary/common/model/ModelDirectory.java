@@ -10,6 +10,7 @@ import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.FloatFile;
 import io.tributary.common.store.Sha256;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -261,6 +262,8 @@ public final class ModelDirectory {
           "%s holds no model (%s is missing): give the models directory of a coordinator's home, or one under finished/ in a site's home, which appears when the job is completed"
               .formatted(directory, DESCRIPTION_FILE),
           e);
+    } catch (AccessDeniedException e) {
+      throw denied(file, e);
     } catch (IOException e) {
       throw failed("the description cannot be read (" + e.getMessage() + "): check the file", e);
     }
@@ -286,9 +289,18 @@ public final class ModelDirectory {
           file
               + " cannot be used, because it is gone: wait for the end of a job that still runs, or fetch the model again",
           e);
+    } catch (AccessDeniedException e) {
+      throw denied(file, e);
     } catch (IOException e) {
       throw failed(file + " cannot be used (" + e.getMessage() + "): fetch the model again", e);
     }
+  }
+
+  private static UserErrorException denied(Path file, AccessDeniedException cause) {
+    return failed(
+        "the user %s may not read %s: its owner can write a copy for other users by `tributary model export --format tributary`"
+            .formatted(System.getProperty("user.name"), file),
+        cause);
   }
 
   /**

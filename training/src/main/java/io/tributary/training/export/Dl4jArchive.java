@@ -1,6 +1,7 @@
 package io.tributary.training.export;
 
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.RecurrentConfig;
 import io.tributary.common.model.TransformerConfig;
@@ -10,6 +11,7 @@ import io.tributary.training.recurrent.RecurrentNetwork;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Map;
@@ -18,24 +20,31 @@ import java.util.zip.ZipInputStream;
 import java.util.zip.ZipOutputStream;
 
 /**
- * DL4J's own zip of a recurrent model. Only what is made of DL4J's own layers can be read without
- * this program: an LSTM is, a GRU's layer is ours, and a transformer's graph calls native code of
- * ours that no file of SameDiff can name.
+ * DL4J's own zip of a recurrent model, or of a user's network. Only what is made of DL4J's own
+ * layers can be read without this program: an LSTM is, a GRU's layer is ours, and a transformer's
+ * graph calls native code of ours that no file of SameDiff can name.
  */
 final class Dl4jArchive implements Plan {
-  private final RecurrentConfig config;
+  private interface Zip {
+    void write(float[] weights, OutputStream out) throws IOException;
+  }
 
-  private Dl4jArchive(RecurrentConfig config) {
-    this.config = config;
+  private final Zip zip;
+
+  private Dl4jArchive(Zip zip) {
+    this.zip = zip;
+  }
+
+  static Plan plan(ExternalConfig config, Path network) {
+    return new Dl4jArchive(new NetworkFile(config, network)::writeZip);
   }
 
   static Plan plan(ModelConfig config, WeightType type) {
     if (!(config instanceof RecurrentConfig recurrent)) {
       throw refused(
-          "the model is "
-              + (config instanceof TransformerConfig ? "a transformer" : "an external network")
-              + " but --format dl4j writes recurrent models, which DL4J has layers for"
-              + (config instanceof TransformerConfig ? ": use --format safetensors" : ""));
+          config instanceof TransformerConfig
+              ? "the model is a transformer, which DL4J has no layers for: use --format safetensors"
+              : "the model reads tables or images, and is no DL4J network: use --format onnx");
     }
     if (recurrent.cell() != RecurrentConfig.Cell.LSTM) {
       throw refused(
@@ -46,7 +55,7 @@ final class Dl4jArchive implements Plan {
     if (type != WeightType.F32) {
       throw refused("--type is f16 but --format dl4j writes f32 only: leave it out");
     }
-    return new Dl4jArchive(recurrent);
+    return new Dl4jArchive((weights, out) -> RecurrentNetwork.write(recurrent, weights, out));
   }
 
   private static UserErrorException refused(String why) {
@@ -61,7 +70,7 @@ final class Dl4jArchive implements Plan {
   @Override
   public void write(float[] weights, Map<String, String> metadata, Path out) throws IOException {
     ByteArrayOutputStream network = new ByteArrayOutputStream();
-    RecurrentNetwork.write(config, weights, network);
+    zip.write(weights, network);
     NewTarget.file(out, withEntries(network, metadata)::writeTo);
   }
 

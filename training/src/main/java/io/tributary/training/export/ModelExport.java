@@ -8,6 +8,7 @@ import io.tributary.common.history.Histories;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.history.ModelHistory;
 import io.tributary.common.history.Origin;
+import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.LoraMerge;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDescription;
@@ -40,7 +41,10 @@ import java.util.Map;
 public final class ModelExport {
   /** What other programs read. */
   public enum Format {
-    /** A directory as Hugging Face's libraries make it. */
+    /**
+     * A directory as Hugging Face's libraries make it, or one file of an external network's
+     * tensors.
+     */
     SAFETENSORS,
     /** One file for llama.cpp and what is built on it. */
     GGUF,
@@ -104,6 +108,13 @@ public final class ModelExport {
       throw UserErrorException.usage(
           "this is the result of an analysis: boosted trees are exported by --format xgboost, and `tributary model show --report` writes any result as CSV");
     }
+    if (config instanceof ExternalConfig && !AnalysisState.isOne(config)) {
+      if (format != Format.SAFETENSORS) {
+        throw UserErrorException.usage(
+            "the model is an external network, whose layers only its own file describes: take --format safetensors for its tensors, or for DL4J's zip --format dl4j --network FILE (in Java, ModelExport.planDl4j)");
+      }
+      return new ModelExport(name, config, new NamedTensors(config.layout(), type));
+    }
     if (config.base() != null && format != Format.GGUF) {
       return tuned(name, (TransformerConfig) config, classes, format, type);
     }
@@ -127,6 +138,24 @@ public final class ModelExport {
       ModelDescription model, Format format, WeightType type, Path tokenizer) {
     return plan(
         model.run(), model.config(), format, type, tokenizer, model.classes(), model.round() > 0);
+  }
+
+  /**
+   * Plans the zip of your own MultiLayerNetwork or ComputationGraph, for {@code ModelSerializer}.
+   *
+   * @param network the JSON that the sites trained with; reading it instantiates the classes that
+   *     it names
+   * @throws UserErrorException if the model is not that network
+   */
+  public static ModelExport planDl4j(ModelDescription model, Path network) {
+    if (model.external() == null || AnalysisState.isOne(model.config())) {
+      throw UserErrorException.usage(
+          "the model of job "
+              + model.run()
+              + " is no network of your own: leave out --network (in Java, call ModelExport.plan)");
+    }
+    return new ModelExport(
+        model.run(), model.config(), Dl4jArchive.plan(model.external(), network));
   }
 
   private static ModelExport tuned(

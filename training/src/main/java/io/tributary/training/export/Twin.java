@@ -53,7 +53,7 @@ enum Twin {
           config instanceof TableConfig
               ? "the model reads tables or images: use --format onnx, or `tributary predict` without an export"
               : config instanceof ExternalConfig
-                  ? "the model is an external network, which only the programs of its sites know"
+                  ? "the model is an external network: use --format safetensors"
                   : "the model is recurrent, and this format is for transformers: use --format dl4j");
     }
     if (model.stack() == Stack.ENCODER_DECODER) {

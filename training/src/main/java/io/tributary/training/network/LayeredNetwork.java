@@ -1,5 +1,7 @@
 package io.tributary.training.network;
 
+import java.io.IOException;
+import java.io.OutputStream;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.DoubleConsumer;
@@ -9,6 +11,7 @@ import org.deeplearning4j.nn.conf.ComputationGraphConfiguration;
 import org.deeplearning4j.nn.conf.MultiLayerConfiguration;
 import org.deeplearning4j.nn.graph.ComputationGraph;
 import org.deeplearning4j.nn.multilayer.MultiLayerNetwork;
+import org.deeplearning4j.util.ModelSerializer;
 import org.nd4j.linalg.api.ndarray.INDArray;
 import org.nd4j.linalg.dataset.DataSet;
 import org.nd4j.linalg.dataset.api.MultiDataSet;
@@ -90,6 +93,11 @@ final class LayeredNetwork implements Network {
       graph.computeGradientAndScore();
     }
     return network.gradient().gradientForVariable();
+  }
+
+  /** Writes DL4J's zip, without the updater's state. */
+  void write(OutputStream out) throws IOException {
+    ModelSerializer.writeModel(network, out, false);
   }
 
   @Override

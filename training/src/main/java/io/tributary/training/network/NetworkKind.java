@@ -12,7 +12,7 @@ import org.deeplearning4j.nn.conf.MultiLayerConfiguration;
  * <p>DL4J's JSON names the classes of layers, and a graph of SameDiff may name such classes too:
  * whoever reads one lets it choose among the classes on the class path. So these files are read
  * from the site's own disk only, where its owner put them, and never from the wire; a job carries a
- * digest of one. Java's own serialization, and with it DL4J's {@code ModelSerializer}, is not used.
+ * digest of one. Nothing is read by Java's own serialization, or by DL4J's {@code ModelSerializer}.
  */
 public enum NetworkKind {
   /** DL4J: JSON of a {@code MultiLayerConfiguration}. */

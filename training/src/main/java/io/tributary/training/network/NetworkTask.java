@@ -8,6 +8,8 @@ import io.tributary.training.RecordModel;
 import io.tributary.training.TrainingDivergedException;
 import io.tributary.training.TrainingProgress;
 import io.tributary.training.TrainingResult;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -68,7 +70,7 @@ public final class NetworkTask {
       Runnable checkNotCancelled) {
     Nd4j.getRandom().setSeed(seed);
     try (Network network = program.open()) {
-      Map<String, INDArray> parameters = fitting(network);
+      Map<String, INDArray> parameters = fitting(network, layout);
       load(parameters, layout.tensors(), start);
       network.learningRate(learningRate);
       List<TensorSpec> frozen =
@@ -100,7 +102,7 @@ public final class NetworkTask {
       float[] start, ExampleSplit split, LongConsumer progress, Runnable checkNotCancelled) {
     int[] heldOut = split.heldOut();
     try (Network network = program.open()) {
-      load(fitting(network), layout.tensors(), start);
+      load(fitting(network, layout), layout.tensors(), start);
       double sum = 0;
       for (int first = 0; first < heldOut.length; first += EVALUATION_BATCH) {
         checkNotCancelled.run();
@@ -119,7 +121,7 @@ public final class NetworkTask {
    */
   public void byRecord(float[] start, Consumer<RecordModel> work) {
     try (Network network = program.open()) {
-      Map<String, INDArray> live = fitting(network);
+      Map<String, INDArray> live = fitting(network, layout);
       float[] parameters = start.clone();
       float[] gradient = new float[start.length];
       load(live, layout.tensors(), parameters);
@@ -178,7 +180,23 @@ public final class NetworkTask {
     }
   }
 
-  private Map<String, INDArray> fitting(Network network) {
+  /**
+   * Writes the zip of a DL4J network, with these weights loaded as every task loads them.
+   *
+   * @throws IllegalArgumentException if the program is no such network, or has other tensors
+   */
+  public static void writeZip(
+      NetworkProgram program, Layout layout, float[] weights, OutputStream out) throws IOException {
+    try (Network network = program.open()) {
+      if (!(network instanceof LayeredNetwork layers)) {
+        throw new IllegalArgumentException("DL4J has no zip for a SameDiff graph");
+      }
+      load(fitting(layers, layout), layout.tensors(), weights);
+      layers.write(out);
+    }
+  }
+
+  private static Map<String, INDArray> fitting(Network network, Layout layout) {
     Map<String, INDArray> parameters = network.parameters();
     for (TensorSpec tensor : layout.tensors()) {
       INDArray found = parameters.get(tensor.name());

@@ -90,6 +90,17 @@ public record AskedModel(Path path, ModelDescription description, Supplier<float
     return path.toString().replace(File.separatorChar, '/');
   }
 
+  /** Refuses a model for which there is no predictor. */
+  public void requirePredicts() {
+    Require.that(
+        description.external() == null || fitted().isPresent(),
+        "%1$s holds an external network, which only its own program can compute: write its tensors by `tributary model export --model %1$s --format safetensors --out model.safetensors`, or DL4J's zip by `--format dl4j --network FILE`"
+            .formatted(path));
+    Require.that(
+        Objective.of(description.config()) != Objective.MASKED_LANGUAGE_MODEL,
+        path + " has no head that writes or labels texts: fine-tune it for a task first");
+  }
+
   /** The names of its answers; none for a number or a language model. */
   public List<String> classes() {
     if (AnalysisState.isOne(description.config())) {

@@ -10,6 +10,7 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * Writes a safetensors file: eight bytes of header length, a JSON header filled up with spaces so
@@ -24,13 +25,20 @@ public final class SafetensorsOutput {
   /** Writes tensors of one type. */
   public static void write(OutputStream out, List<ExportTensor> tensors, WeightType type)
       throws IOException {
+    write(out, tensors, type, Map.of());
+  }
+
+  /** The same with texts by key in the header. */
+  public static void write(
+      OutputStream out, List<ExportTensor> tensors, WeightType type, Map<String, String> metadata)
+      throws IOException {
     Map<String, List<Integer>> shapes = new LinkedHashMap<>();
     for (ExportTensor tensor : tensors) {
       if (shapes.put(tensor.name(), tensor.shape()) != null) {
         throw new IllegalStateException(tensor.name() + " is exported twice");
       }
     }
-    writeHeader(out, shapes, type);
+    writeWithLength(out, header(shapes, type, metadata));
     for (ExportTensor tensor : tensors) {
       tensor.write(out, type);
     }
@@ -39,7 +47,10 @@ public final class SafetensorsOutput {
   /** Writes all that comes before the tensors' values. */
   public static void writeHeader(
       OutputStream out, Map<String, List<Integer>> shapes, WeightType type) throws IOException {
-    byte[] header = header(shapes, type);
+    writeWithLength(out, header(shapes, type, Map.of()));
+  }
+
+  private static void writeWithLength(OutputStream out, byte[] header) throws IOException {
     out.write(
         ByteBuffer.allocate(Long.BYTES)
             .order(ByteOrder.LITTLE_ENDIAN)
@@ -48,10 +59,13 @@ public final class SafetensorsOutput {
     out.write(header);
   }
 
-  private static byte[] header(Map<String, List<Integer>> shapes, WeightType type)
+  private static byte[] header(
+      Map<String, List<Integer>> shapes, WeightType type, Map<String, String> metadata)
       throws IOException {
+    Map<String, String> texts = new TreeMap<>(metadata);
+    texts.put("format", "pt"); // the library insists on it
     Map<String, Object> header = new LinkedHashMap<>();
-    header.put("__metadata__", Map.of("format", "pt")); // the library insists on it
+    header.put("__metadata__", texts);
     long at = 0;
     for (Map.Entry<String, List<Integer>> tensor : shapes.entrySet()) {
       long size = tensor.getValue().stream().mapToLong(side -> side).reduce(1, Math::multiplyExact);

@@ -69,7 +69,7 @@ public final class BaseCopies {
       return remember(files, stamp, BaseFiles.addToCache(files::pack));
     } catch (IOException e) {
       throw UserErrorException.failed(
-          "the base model %s needs %d bytes in %s, which cannot be written (%s): make room, or name another directory by TRIBUTARY_CACHE"
+          "the base model %s needs %d bytes in %s, which cannot be written (%s): make room, or name another directory by TRIBUTARY_CACHE. To predict without a cache, deploy the folder of `tributary model export --format tributary`"
               .formatted(OneLine.of(name), bytes, BaseFiles.cache(), OneLine.of(e)),
           e);
     }
