@@ -1,6 +1,5 @@
 package io.tributary.cli.model;
 
-import io.tributary.cli.predict.ModelHome;
 import io.tributary.client.predict.internal.kinds.AskedModel;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.history.ModelHistory;
@@ -78,6 +77,9 @@ final class DeployedFolder {
       DurableFiles.write(base.in(folder.path()), copy -> Files.copy(BaseFiles.locate(base), copy));
     } else if (from.config() instanceof TextModelConfig text
         && !text.tokenizer().equals(TextModelConfig.BYTES)) {
+      Require.that(
+          Files.exists(tokenizer),
+          tokenizer + " is missing: name the model's tokenizer.json by --tokenizer");
       var unusedChecked = TokenizerFile.named(tokenizer, text.tokenizer());
       folder.takeTokenizer(tokenizer);
     }

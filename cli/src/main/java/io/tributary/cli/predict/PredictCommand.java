@@ -2,6 +2,7 @@ package io.tributary.cli.predict;
 
 import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
+import io.tributary.cli.model.ModelHome;
 import io.tributary.cli.model.ModelPath;
 import io.tributary.cli.options.NewOutput;
 import io.tributary.cli.options.TableOptions;

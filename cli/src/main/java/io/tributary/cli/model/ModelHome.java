@@ -1,4 +1,4 @@
-package io.tributary.cli.predict;
+package io.tributary.cli.model;
 
 import io.tributary.client.predict.internal.kinds.AskedModel;
 import io.tributary.common.config.UserErrorException;
@@ -8,9 +8,11 @@ import io.tributary.coordinator.store.CoordinatorHome;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import org.jspecify.annotations.NullMarked;
 import org.slf4j.LoggerFactory;
 
 /** The coordinator's home around a model directory. */
+@NullMarked
 public final class ModelHome {
   private ModelHome() {}
 
