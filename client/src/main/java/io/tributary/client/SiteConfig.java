@@ -20,6 +20,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.ReadAs;
 import io.tributary.common.config.SignOnConfig;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.system.HostLibraries;
 import io.tributary.common.tls.CertificateFiles;
 import io.tributary.common.tls.CertificateRole;
 import io.tributary.common.tls.TlsMaterial;
@@ -454,6 +455,7 @@ public record SiteConfig(
    * @throws io.tributary.common.config.UserErrorException naming file, key, value and what to do
    */
   public static SiteConfig read(Path file) {
+    HostLibraries.requireForSite();
     SiteConfig stated = ConfigReader.readYaml(file, SiteConfig.class);
     SiteConfig config =
         StatedPolicies.of(stated, ConfigReader.readYamlKeys(file))

@@ -72,7 +72,8 @@ final class SharedPredictor<I, P extends Prediction> implements Predictor<I, P> 
 
   private <T> T call(long size, Supplier<T> work) {
     return Daemons.resultOf(
-        CompletableFuture.supplyAsync(work, task -> enqueue(new Call(size, task))));
+        CompletableFuture.supplyAsync(
+            () -> MissingLibraries.explained(work), task -> enqueue(new Call(size, task))));
   }
 
   private synchronized void enqueue(Call call) {

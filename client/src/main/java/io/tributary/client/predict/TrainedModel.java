@@ -63,7 +63,8 @@ public final class TrainedModel {
         Files.isDirectory(directory),
         directory.toAbsolutePath()
             + " is no directory: name that of a model, or call fromHub for a name on the Hugging Face hub");
-    return new TrainedModel(AskedModel.at(ModelDirectory.at(directory).path()));
+    return MissingLibraries.explained(
+        () -> new TrainedModel(AskedModel.at(ModelDirectory.at(directory).path())));
   }
 
   /** Opens a Hugging Face model with a trained head by its name, and downloads it if need be. */
@@ -72,7 +73,8 @@ public final class TrainedModel {
         Hub.isName(name),
         name
             + " is no name on the Hugging Face hub: write OWNER/MODEL, or call open for a directory");
-    return new TrainedModel(AskedModel.ofHuggingFace(Path.of(name)));
+    return MissingLibraries.explained(
+        () -> new TrainedModel(AskedModel.ofHuggingFace(Path.of(name))));
   }
 
   /** Returns its classes, labels or tags; none for a number or a language model. */
