@@ -25,6 +25,7 @@ import io.tributary.common.config.Word;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.ImageSize;
 import io.tributary.common.model.Label;
+import io.tributary.common.runtime.JavaOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -441,8 +442,9 @@ public final class Table {
     }
     if ((long) names.size() * BYTES_A_COLUMN > MemoryBounds.room(limits)) {
       throw new BadTextException(
-          "has %d columns but this heap has room for %d: raise -Xmx by TRIBUTARY_JAVA_OPTS"
-              .formatted(names.size(), MemoryBounds.room(limits) / BYTES_A_COLUMN));
+          "has %d columns but this heap has room for %d: raise %s"
+              .formatted(
+                  names.size(), MemoryBounds.room(limits) / BYTES_A_COLUMN, JavaOptions.heap()));
     }
     makeColumns(names, MemoryBounds.room(limits));
     return this::add;
@@ -477,8 +479,8 @@ public final class Table {
   void add(Path file, long line, String[] cells, TableFiles from) {
     if (rows == limits.maxTableRows()) {
       throw DataErrors.failed(
-          "%s has more than the %s rows that a heap of %s bytes can list: raise -Xmx by TRIBUTARY_JAVA_OPTS"
-              .formatted(source.path(), rows, limits.heapBytes()),
+          "%s has more than the %s rows that a heap of %s bytes can list: raise %s"
+              .formatted(source.path(), rows, limits.heapBytes(), JavaOptions.heap()),
           null);
     }
     if (rows == 0 || !files.lastEntry().getValue().equals(file)) {

@@ -183,7 +183,7 @@ final class TextDatasetTest {
     assertThatThrownBy(() -> read(directory, 2_000, 256))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining("texts that a heap of 256 bytes has room for")
-        .hasMessageContaining("raise -Xmx by TRIBUTARY_JAVA_OPTS");
+        .hasMessageContaining("raise -Xmx among Java's options");
   }
 
   @Test

@@ -25,7 +25,7 @@ public record MemoryLimits(long machineBytes, long heapBytes, long nativeBytes) 
             ? system.getTotalMemorySize()
             : Long.MAX_VALUE;
     return new MemoryLimits(
-        machine, heap, nativeBytes(System.getProperty("org.bytedeco.javacpp.maxbytes"), heap));
+        machine, heap, nativeBytes(System.getProperty(JavaOptions.NATIVE_BYTES), heap));
   }
 
   /** As JavaCPP reads its setting: absent is as much as the heap, and 0 is no limit. */
@@ -36,7 +36,8 @@ public record MemoryLimits(long machineBytes, long heapBytes, long nativeBytes) 
     Matcher size = SIZE.matcher(stated.strip().toLowerCase(Locale.ROOT));
     if (!size.matches()) {
       throw UserErrorException.usage(
-          "TRIBUTARY_MEMORY is "
+          JavaOptions.nativeMemory()
+              + " is "
               + stated
               + " but must be a whole number with its unit, such as 1500m or 8g");
     }

@@ -1,6 +1,7 @@
 package io.tributary.common.spill;
 
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.runtime.JavaOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -69,8 +70,12 @@ public final class SpilledBytes {
         file.close();
       }
       throw UserErrorException.failed(
-          "the temporary directory %s cannot hold the texts and their tokens (%s, after %d MB): make room there, or name another by TRIBUTARY_JAVA_OPTS=-Djava.io.tmpdir=DIR"
-              .formatted(TemporaryFile.directory(), e.getMessage(), onDisk / 1_000_000),
+          "the temporary directory %s cannot hold the texts and their tokens (%s, after %d MB): make room there, or name another by %s"
+              .formatted(
+                  TemporaryFile.directory(),
+                  e.getMessage(),
+                  onDisk / 1_000_000,
+                  JavaOptions.temporaryDirectory()),
           e);
     }
     onDisk += held;

@@ -2,6 +2,7 @@ package io.tributary.simulation.virtual;
 
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
+import io.tributary.common.runtime.JavaOptions;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.wire.Digest;
 import java.nio.charset.StandardCharsets;
@@ -52,7 +53,9 @@ public record SourceText(String name, byte[] bytes) {
               + heapBytes
               + " bytes has room for "
               + heapBytes / HEAP_SHARE
-              + ": raise -Xmx by TRIBUTARY_JAVA_OPTS, or name less text");
+              + ": raise "
+              + JavaOptions.heap()
+              + ", or name less text");
     }
     return kept;
   }

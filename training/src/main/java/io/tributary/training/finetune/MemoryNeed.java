@@ -4,6 +4,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
 import io.tributary.common.model.VisionRules;
+import io.tributary.common.runtime.JavaOptions;
 import io.tributary.common.runtime.MemoryLimits;
 import io.tributary.common.tensor.TensorSpec;
 import io.tributary.training.backend.BackendKind;
@@ -327,7 +328,8 @@ public record MemoryNeed(
                     ofLibrary,
                     limits.nativeBytes(),
                     "the maths library",
-                    "raise TRIBUTARY_MEMORY to " + ((ofLibrary >> 30) + 1) + "g, or " + less))
+                    "raise %s to %sg, or %s"
+                        .formatted(JavaOptions.nativeMemory(), (ofLibrary >> 30) + 1, less)))
         .or(() -> beyond(gpuBytes(engines), gpuLimitBytes, "the GPU", less))
         .or(
             () ->
@@ -335,7 +337,7 @@ public record MemoryNeed(
                     engines * heapBytes,
                     limits.heapBytes(),
                     "the Java heap",
-                    "raise -Xmx by TRIBUTARY_JAVA_OPTS, or " + less));
+                    "raise " + JavaOptions.heap() + ", or " + less));
   }
 
   private String lessForOne() {

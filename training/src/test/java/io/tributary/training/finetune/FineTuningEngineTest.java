@@ -448,7 +448,7 @@ class FineTuningEngineTest {
         .hasMessageContaining(
             "needs 1201 MiB of memory but this machine or container has 1024 MiB");
     assertThatThrownBy(() -> need.require(2, new MemoryLimits(2 * gib, gib, gib)))
-        .hasMessageContainingAll("1101 MiB", "TRIBUTARY_MEMORY", "--workers");
+        .hasMessageContainingAll("1101 MiB", "-Dorg.bytedeco.javacpp.maxbytes", "--workers");
   }
 
   @Test

@@ -27,7 +27,7 @@ class MemoryNeedTest {
   void pyTorchIsNotBoundByTheMathsLibraryButHasABaseForEachWorker() {
     MemoryLimits limits = new MemoryLimits(24 * GIB, 8 * GIB, 8 * GIB);
     assertThat(ofSixteenGib(Engine.DL4J).objection(1, limits).orElseThrow())
-        .contains("TRIBUTARY_MEMORY");
+        .contains("-Dorg.bytedeco.javacpp.maxbytes");
     assertThat(ofSixteenGib(Engine.PYTORCH_CPU).objection(1, limits)).isEmpty();
     assertThat(ofSixteenGib(Engine.PYTORCH_CPU).objection(2, limits)).isPresent();
   }

@@ -3,6 +3,7 @@ package io.tributary.client.data.internal.files;
 import io.tributary.client.data.DataLimits;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
+import io.tributary.common.runtime.JavaOptions;
 import java.io.IOException;
 import java.nio.file.FileVisitOption;
 import java.nio.file.FileVisitResult;
@@ -128,9 +129,7 @@ public final class FileListing {
                   + " holds more than "
                   + MemoryBounds.maxFiles(limits)
                   + " files: join some, or name a smaller directory"
-                  + (files.size() < limits.maxFiles()
-                      ? ", or raise -Xmx by TRIBUTARY_JAVA_OPTS"
-                      : ""));
+                  + (files.size() < limits.maxFiles() ? ", or raise " + JavaOptions.heap() : ""));
         }
         files.add(file);
       } else if (Files.isDirectory(file, LinkOption.NOFOLLOW_LINKS)) {

@@ -3,6 +3,7 @@ package io.tributary.client.data.internal.images;
 import io.tributary.client.data.Picture;
 import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.common.model.ImageSize;
+import io.tributary.common.runtime.JavaOptions;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -52,7 +53,7 @@ public final class IdxFiles {
       ImageSize size = new ImageSize(in.readInt(), height, 1);
       if ((long) count * size.values() > Runtime.getRuntime().maxMemory() / 4) {
         throw new IOException(
-            "its pixels take more than a quarter of the heap: raise -Xmx by TRIBUTARY_JAVA_OPTS");
+            "its pixels take more than a quarter of the heap: raise " + JavaOptions.heap());
       }
       for (int i = 0; i < count; i++) {
         byte[] bytes = new byte[size.values()];

@@ -17,6 +17,7 @@ import io.tributary.client.data.internal.tables.TableFiles;
 import io.tributary.client.data.internal.texts.LabelColumns;
 import io.tributary.client.data.internal.texts.SiteColumn;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.runtime.JavaOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -184,8 +185,8 @@ public final class ImageListing {
     }
     if (byFile.size() > MemoryBounds.maxFiles(limits)) {
       throw DataErrors.failed(
-          "%s lists more than the %d images that this heap can: raise -Xmx by TRIBUTARY_JAVA_OPTS"
-              .formatted(source.path(), MemoryBounds.maxFiles(limits)),
+          "%s lists more than the %d images that this heap can: raise %s"
+              .formatted(source.path(), MemoryBounds.maxFiles(limits), JavaOptions.heap()),
           null);
     }
   }

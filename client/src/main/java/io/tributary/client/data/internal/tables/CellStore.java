@@ -2,6 +2,7 @@ package io.tributary.client.data.internal.tables;
 
 import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.common.spill.TemporaryFile;
+import io.tributary.common.runtime.JavaOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -56,8 +57,12 @@ public final class CellStore {
       spilled.content().write(bytes.array());
     } catch (IOException e) {
       throw DataErrors.failed(
-          "%s does not fit into memory, nor the rest into %s (%s): make room there, or name another directory by TRIBUTARY_JAVA_OPTS=-Djava.io.tmpdir=DIR"
-              .formatted(path, System.getProperty("java.io.tmpdir"), e.getMessage()),
+          "%s does not fit into memory, nor the rest into %s (%s): make room there, or name another directory by %s"
+              .formatted(
+                  path,
+                  System.getProperty("java.io.tmpdir"),
+                  e.getMessage(),
+                  JavaOptions.temporaryDirectory()),
           e);
     }
   }

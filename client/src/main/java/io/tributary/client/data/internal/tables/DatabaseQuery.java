@@ -10,6 +10,7 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.runtime.Daemons;
+import io.tributary.common.runtime.JavaOptions;
 import io.tributary.common.system.NativeDirectory;
 import java.io.IOException;
 import java.net.URL;
@@ -116,8 +117,8 @@ public final class DatabaseQuery {
       }
       if (lacksNativeLibrary(e)) {
         throw DataErrors.failed(
-            "the native library of the database's driver cannot be loaded. If %s is full or mounted noexec, name another directory by TRIBUTARY_JAVA_OPTS=-Djava.io.tmpdir=DIR; else take a driver for this platform"
-                .formatted(System.getProperty("java.io.tmpdir")),
+            "the native library of the database's driver cannot be loaded. If %s is full or mounted noexec, name another directory by %s; else take a driver for this platform"
+                .formatted(System.getProperty("java.io.tmpdir"), JavaOptions.temporaryDirectory()),
             null);
       }
       Throwable cause = Objects.requireNonNull(e.getCause());

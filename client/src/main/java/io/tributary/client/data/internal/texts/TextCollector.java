@@ -16,6 +16,7 @@ import io.tributary.client.data.internal.files.Utf8Check;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.model.Span;
+import io.tributary.common.runtime.JavaOptions;
 import io.tributary.common.runtime.LongWork;
 import java.io.IOException;
 import java.io.InputStream;
@@ -266,8 +267,8 @@ public final class TextCollector {
     long room = MemoryBounds.room(limits) / MemoryBounds.BYTES_A_TEXT;
     if (texts.count() >= room) {
       throw UserErrorException.failed(
-          "data path %s holds more than the %d texts that a heap of %d bytes has room for: raise -Xmx by TRIBUTARY_JAVA_OPTS, or name a smaller directory or file"
-              .formatted(source.path(), room, limits.heapBytes()));
+          "data path %s holds more than the %d texts that a heap of %d bytes has room for: raise %s, or name a smaller directory or file"
+              .formatted(source.path(), room, limits.heapBytes(), JavaOptions.heap()));
     }
     texts.add(texts.size(), ownLabel == null ? null : counted(ownLabel, source::labelFor), markup);
   }
