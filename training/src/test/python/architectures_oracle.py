@@ -41,6 +41,10 @@ MODELS = {
     "roberta": (hf.AutoModelForMaskedLM, {**BLOCKS, "type_vocab_size": 1}),
     "camembert": (hf.AutoModelForMaskedLM, {**BLOCKS, "type_vocab_size": 1}),
     "xlm-roberta": (hf.AutoModel, {**BLOCKS, "type_vocab_size": 1}),
+    "gemma3_text": (hf.AutoModelForCausalLM, {**GROUPED, "sliding_window": 6, "sliding_window_pattern": 2}),
+    "mistral": (hf.AutoModelForCausalLM, {**GROUPED, "sliding_window": 6}),
+    "smollm3": (hf.AutoModelForCausalLM, {**GROUPED, "no_rope_layer_interval": 2}),
+    "granite": (hf.AutoModelForCausalLM, {**GROUPED, "embedding_multiplier": 3.0, "logits_scaling": 2.0}),
 }
 QLORA = {"load_in_4bit": True, "bnb_4bit_quant_type": "nf4", "bnb_4bit_use_double_quant": True}
 TEMPLATE = (

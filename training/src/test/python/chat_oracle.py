@@ -43,6 +43,12 @@ WORDS = (
     r"(?i:'s|'t|'re|'ve|'m|'ll|'d)|[^\r\n\p{L}\p{N}]?\p{L}+|DIGITS|"
     r" ?[^\s\p{L}\p{N}]+[\r\n]*|\s*[\r\n]+|\s+(?!\S)|\s+"
 )
+LEAD = r"[^\r\n\p{L}\p{N}]?"
+UPPER, LOWER = r"[\p{Lu}\p{Lt}\p{Lm}\p{Lo}\p{M}]", r"[\p{Ll}\p{Lm}\p{Lo}\p{M}]"
+TEKKEN = (
+    f"{LEAD}{UPPER}*{LOWER}+|{LEAD}{UPPER}+{LOWER}*|"
+    r"\p{N}| ?[^\s\p{L}\p{N}]+[\r\n/]*|\s*[\r\n]+|\s+(?!\S)|\s+"
+)
 CHAT_ML = ["<|im_start|>", "<|im_end|>"]
 HEADERS = [
     "<|begin_of_text|>",
@@ -63,6 +69,24 @@ BANDS = {
     "high_freq_factor": 4.0,
     "original_max_position_embeddings": 64,
 }
+TURNS = ["<bos>", "<eos>", "<start_of_turn>", "<end_of_turn>"]
+ROLE_MARKS = ["<|start_of_role|>", "<|end_of_text|>", "<|end_of_role|>"]
+GEMMA3 = {
+    "num_hidden_layers": 3,
+    "head_dim": 32,
+    "query_pre_attn_scalar": 12,
+    "sliding_window": 4,
+    "sliding_window_pattern": 2,
+    "rope_local_base_freq": 100.0,
+    "rope_scaling": {"rope_type": "linear", "factor": 8.0},
+    "tie_word_embeddings": False,
+}
+GRANITE = {
+    "attention_multiplier": 0.1,
+    "embedding_multiplier": 3.0,
+    "residual_multiplier": 0.4,
+    "logits_scaling": 2.0,
+}
 # By template: the family, its keys, and the special tokens, begin and end first.
 MODELS: dict[str, tuple[str, dict[str, Any], list[str]]] = {
     "smollm2": ("llama", {}, CHAT_ML),
@@ -75,9 +99,12 @@ MODELS: dict[str, tuple[str, dict[str, Any], list[str]]] = {
     "qwen3": ("qwen3", {"head_dim": 32, "tie_word_embeddings": True}, CHAT_ML),
     "qwen3_thinking_2507": ("qwen3", {"head_dim": 32}, CHAT_ML),
     "deepseek_r1_distill": ("qwen2", {}, DEEPSEEK),
-    "smollm3": ("llama", {}, CHAT_ML),
-    "mistral": ("llama", {}, ["<s>", "</s>"]),
-    "gemma3": ("llama", {}, ["<bos>", "<eos>", "<start_of_turn>", "<end_of_turn>"]),
+    "smollm3": ("smollm3", {"num_hidden_layers": 5, "pad_token_id": None}, CHAT_ML),
+    "mistral": ("mistral", {}, ["<s>", "</s>"]),
+    "mistral_v3": ("mistral", {"head_dim": 32}, ["<s>", "</s>"]),
+    "gemma3_spaced": ("llama", {}, TURNS),
+    "gemma3": ("gemma3_text", GEMMA3, TURNS),
+    "granite": ("granite", GRANITE, ROLE_MARKS),
 }
 
 
@@ -85,15 +112,22 @@ def published(name: str) -> str:
     if name.startswith("smollm3"):  # not in trl, and it marks the answers itself
         file = hf_hub_download("HuggingFaceTB/SmolLM3-3B", "chat_template.jinja")
         return Path(file).read_text()
-    return (TEMPLATES / f"{name}.jinja").read_text()
+    if name == "granite":
+        model = "ibm-granite/granite-3.3-2b-instruct"
+        file = hf_hub_download(model, "tokenizer_config.json")
+        return str(json.loads(Path(file).read_text())["chat_template"])
+    return (TEMPLATES / f"{name.removesuffix('_spaced')}.jinja").read_text()
 
 
 def untrained(name: str) -> Tokenizer:
     """A tokenizer that splits as the named model's does."""
-    if name in ("mistral", "gemma3"):  # the two spellings of SentencePiece
+    if name in ("mistral", "gemma3_spaced", "gemma3"):  # the spellings of SentencePiece
         words = Tokenizer(models.BPE(byte_fallback=True))
         if name == "mistral":
             words.pre_tokenizer = split.Metaspace(prepend_scheme="first", split=False)
+        elif name == "gemma3":
+            words.normalizer = normalizers.Replace(" ", "▁")
+            words.pre_tokenizer = split.Split(" ", "merged_with_previous")
         else:
             words.normalizer = normalizers.Sequence(
                 [normalizers.Prepend("▁"), normalizers.Replace(" ", "▁")]
@@ -102,10 +136,10 @@ def untrained(name: str) -> Tokenizer:
             [decoders.Replace("▁", " "), decoders.ByteFallback(), decoders.Fuse()]
         )
         return words
-    words = Tokenizer(models.BPE(ignore_merges=name == "llama3_2"))
+    words = Tokenizer(models.BPE(ignore_merges=name in ("llama3_2", "mistral_v3")))
     digits = r"\p{N}{1,3}" if name == "llama3_2" else r"\p{N}"
-    smol = name == "smollm2"
-    pattern = Regex(WORDS.replace("DIGITS", digits))
+    smol = name in ("smollm2", "granite")
+    pattern = Regex(TEKKEN if name == "mistral_v3" else WORDS.replace("DIGITS", digits))
     words.pre_tokenizer = split.Sequence(
         [
             split.Digits(True) if smol else split.Split(pattern, "isolated"),
@@ -132,7 +166,7 @@ def tokenizer(name: str, special: list[str]) -> Tokenizer:
     words.add_special_tokens(special)
     if name in ("qwen3", *REASONING):
         words.add_tokens(["<think>", "</think>"])
-    if special != CHAT_ML:
+    if special not in (CHAT_ML, ROLE_MARKS):
         words.post_processor = processors.TemplateProcessing(
             f"{special[0]} $A", "$A $B", [(special[0], words.token_to_id(special[0]))]
         )
@@ -175,13 +209,12 @@ def write_model(name: str, out: Path) -> None:
         vocab_size=len(fast) + 5,
         hidden_size=64,
         intermediate_size=96,
-        num_hidden_layers=2,
         num_attention_heads=4,
         num_key_value_heads=2,
         max_position_embeddings=512,
         bos_token_id=fast.bos_token_id,
         eos_token_id=fast.eos_token_id,
-        **keys,
+        **{"num_hidden_layers": 2, **keys},
     )
     torch.manual_seed(1)
     model = AutoModelForCausalLM.from_config(config).requires_grad_(False)
@@ -240,7 +273,8 @@ def main(out: Path, real: Path) -> None:
         tokenizer_object=Tokenizer(models.BPE()), bos_token="<s>", eos_token="</s>"
     )
     cases = {}
-    for name in ["smollm3", *sorted(file.stem for file in TEMPLATES.glob("*.jinja"))]:
+    collected = sorted(file.stem for file in TEMPLATES.glob("*.jinja"))
+    for name in ["smollm3", "granite", *collected]:
         if not name.endswith("_training"):
             template = published(name)
             cases[name] = {

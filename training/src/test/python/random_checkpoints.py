@@ -30,6 +30,28 @@ BANDS = {
 }
 LLAMA3 = {**LLAMA, "head_dim": 16, "rope_parameters": BANDS, "tie_word_embeddings": True}
 QWEN2 = {**LLAMA, "rope_parameters": {"rope_type": "default", "rope_theta": 1e6}}
+# Both texts are longer than these windows, and the second is longer than a tile and a window.
+MISTRAL = {**LLAMA, "sliding_window": 9}
+GEMMA3 = {
+    **QWEN3,
+    "num_hidden_layers": 3,
+    "sliding_window": 7,
+    "layer_types": ["sliding_attention", "full_attention", "sliding_attention"],
+    "query_pre_attn_scalar": 24,
+    "rope_parameters": {
+        "full_attention": {"rope_type": "linear", "factor": 8.0, "rope_theta": 5e4},
+        "sliding_attention": {"rope_type": "default", "rope_theta": 100.0},
+    },
+}
+SMOLLM3 = {**LLAMA, **SPECIAL_IDS, "num_hidden_layers": 3, "no_rope_layer_interval": 2}
+GRANITE = {
+    **LLAMA,
+    "attention_multiplier": 0.2,
+    "embedding_multiplier": 6.0,
+    "residual_multiplier": 0.3,
+    "logits_scaling": 3.0,
+    "tie_word_embeddings": True,
+}
 TAGS = {"id2label": {0: "O", 1: "B-PER", 2: "I-PER"}}
 SEVERAL = {"num_labels": 3, "problem_type": "multi_label_classification"}
 MODELS: dict[str, tuple[str, dict[str, Any]]] = {
@@ -53,6 +75,12 @@ MODELS: dict[str, tuple[str, dict[str, Any]]] = {
     "modernbert-bare": ("ModernBertModel", MODERNBERT),
     "modernbert-silu": ("ModernBertModel", {**MODERNBERT, "classifier_activation": "silu"}),
     "modernbert-tagger": ("ModernBertForTokenClassification", {**MODERNBERT, **TAGS}),
+    "gemma3": ("Gemma3ForCausalLM", GEMMA3),
+    "gemma3-v4": ("Gemma3ForCausalLM", GEMMA3),
+    "mistral": ("MistralForCausalLM", MISTRAL),
+    "mistral-v4": ("MistralForCausalLM", {**QWEN3, "sliding_window": None}),
+    "smollm3": ("SmolLM3ForCausalLM", SMOLLM3),
+    "granite": ("GraniteForCausalLM", GRANITE),
 }
 
 
@@ -80,7 +108,13 @@ def llama3_tokenizer() -> Any:
 
 def tokenizer_of(family: str) -> Any:
     special = ["<s>", "<pad>", "</s>", "<unk>", "<mask>"]
-    if family == "llama":
+    if family == "gemma3_text":
+        pieces = ["<pad>", "<eos>", "<bos>", "<unk>", "<mask>", "▁", "t", "▁t", *(f"<0x{i:02X}>" for i in range(256))]
+        pieces += [f"<unused{i}>" for i in range(SIZES["vocab_size"] - len(pieces))]
+        gemma = hf.GemmaTokenizer({piece: i for i, piece in enumerate(pieces)}, [("▁", "t")], add_bos_token=True)
+        gemma.add_tokens(["<image_soft_token>"], special_tokens=True)  # beyond the embedding, as in the real one
+        return gemma
+    if family in ("llama", "mistral", "smollm3", "granite"):
         return llama3_tokenizer()
     if family == "roberta":
         return hf.RobertaTokenizer(**byte_pairs(*special))
@@ -99,6 +133,11 @@ def tokenizer_of(family: str) -> Any:
 def respell_as_transformers_4(file: Path) -> None:
     keys = json.loads(file.read_text(encoding="utf-8"))
     rope = keys.pop("rope_parameters")
+    if keys["model_type"] == "gemma3_text":
+        keys["rope_local_base_freq"] = rope["sliding_attention"]["rope_theta"]
+        keys["sliding_window_pattern"] = keys.pop("layer_types").index("full_attention") + 1
+        del keys["tie_word_embeddings"], keys["_sliding_window_pattern"]
+        rope = rope["full_attention"]
     keys["rope_theta"] = rope.pop("rope_theta")
     keys["rope_scaling"] = None if rope["rope_type"] == "default" else rope
     keys["torch_dtype"] = keys.pop("dtype")

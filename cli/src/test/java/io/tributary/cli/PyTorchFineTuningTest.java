@@ -29,7 +29,7 @@ class PyTorchFineTuningTest extends ExampleFederation {
   @BeforeEach
   void writeCheckpoints() throws IOException {
     TinyAssistant.write("llama", directory);
-    TinyAssistant.write("mistral", directory);
+    TinyAssistant.write("ministral", directory);
   }
 
   @AfterEach
@@ -67,7 +67,7 @@ class PyTorchFineTuningTest extends ExampleFederation {
   void aSubmitterWithoutPythonLearnsWhatToInstall() throws IOException {
     System.setProperty("tributary.python", directory.resolve("no-python").toString());
     Files.writeString(directory.resolve("talks.jsonl"), TinyAssistant.conversations(20));
-    job("a", "mistral", "seed: 1");
+    job("a", "ministral", "seed: 1");
     assertThat(run(1, "simulate --job ~job.yaml --data ~talks.jsonl --sites 2"))
         .contains("pip install torch transformers peft", "TRIBUTARY_PYTHON");
   }
@@ -153,7 +153,7 @@ class PyTorchFineTuningTest extends ExampleFederation {
     assertThat(mixed.heldOutLossFinal())
         .isCloseTo(onDl4j.get("finalLoss").asDouble(), within(1e-3));
 
-    JobSummary other = submit("other", "mistral", 1, ", " + PRIVATE + "}");
+    JobSummary other = submit("other", "ministral", 1, ", " + PRIVATE + "}");
     assertThat(run(0, "job show other --config ~coordinator.yaml"))
         .containsPattern("south.*pip install torch transformers peft");
     assertThat(directory.resolve("north-home/privacy/spend"))
@@ -168,7 +168,7 @@ class PyTorchFineTuningTest extends ExampleFederation {
   void anotherArchitectureIsSimulatedWithBothProtectionsAndExported() throws IOException {
     usePython();
     Files.writeString(directory.resolve("talks.jsonl"), TinyAssistant.conversations(300));
-    job("a", "mistral", PRIVATE + ", masked: true}");
+    job("a", "ministral", PRIVATE + ", masked: true}");
     run(0, "simulate --job ~job.yaml --data ~talks.jsonl --sites 3 --masks --out ~run");
     run(0, "model merge --model ~run --out ~merged");
     assertThat(run(0, "model show --model ~merged")).contains("q_proj.weight");

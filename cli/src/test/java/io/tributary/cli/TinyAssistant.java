@@ -11,7 +11,7 @@ public final class TinyAssistant {
   private TinyAssistant() {}
 
   /**
-   * Writes a checkpoint of the type {@code llama}, or of {@code mistral}, which has the same
+   * Writes a checkpoint of the type {@code llama}, or of {@code ministral}, which has the same
    * tensors but is no native family.
    */
   public static void write(String type, Path directory) throws IOException {

@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
     name = "import",
     description = {
       "Make a model directory from pretrained weights. A job with model.from needs no import.",
-      "It keeps a Hugging Face model (BERT, DistilBERT, RoBERTa, XLM-R, CamemBERT, ModernBERT, GPT-2, Llama, Qwen) unchanged"
+      "It keeps a Hugging Face model (BERT, DistilBERT, RoBERTa, XLM-R, CamemBERT, ModernBERT, GPT-2, Llama, Qwen, Gemma 3, Mistral, SmolLM3, Granite) unchanged"
           + " as a base model, with its trained head. It also copies a model directory of"
           + " Tributary's. For ONNX files and --from, see docs/reference/flat-import.md."
     },

@@ -4,6 +4,7 @@ import io.tributary.client.data.AnnotatedText;
 import io.tributary.client.data.TextDataset;
 import io.tributary.client.data.internal.texts.StoredTexts;
 import io.tributary.client.data.internal.texts.TextStore;
+import io.tributary.common.base.PyTorchDescription;
 import io.tributary.common.config.Checks;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.Architecture;
@@ -61,7 +62,9 @@ public final class TargetTexts implements RecordExamples {
 
   private TargetTexts(JobSpec job, TextStore dataset, TextTokenizer tokenizer) {
     TextModelConfig model = job.model().textConfig();
-    if (!(tokenizer instanceof ByteTokenizer) && Architecture.of(model).isEmpty()) {
+    if (!(tokenizer instanceof ByteTokenizer)
+        && Architecture.of(model).isEmpty()
+        && !PyTorchDescription.isNativeDecoder(model.base())) {
       Checks.atLeast("model.vocabulary-size", model.vocabularySize(), tokenizer.vocabularySize());
     }
     this.head = job.model().head();

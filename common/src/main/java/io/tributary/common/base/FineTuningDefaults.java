@@ -73,6 +73,7 @@ public final class FineTuningDefaults {
     NATIVE_ENCODERS_2(Release.E80562DA, Sites.NEWER),
     PRIVATE_ANSWERS(Release.E80562DA, Sites.ALL),
     NOISY_HEAD_2(Release.E80562DA, Sites.NEWER),
+    NATIVE_DECODERS(Release.E80562DA, Sites.NEWER),
     /** The planner applies this and the next one, if no site is lost by them. */
     SITE_VALUES(Release.E80562DA, Sites.ALL),
     POOLED_CELLS(Release.E80562DA, Sites.ALL);
@@ -201,14 +202,16 @@ public final class FineTuningDefaults {
     boolean lacksBiases =
         !read.model().biases()
             && stated.keys().at("/model/tuning/kind").asText().equals("bias-only");
+    NewDefault builtIn =
+        read.model().causal() ? NewDefault.NATIVE_DECODERS : NewDefault.NATIVE_ENCODERS;
     boolean needsPyTorch =
         stated.start() != null
             ? Architecture.of(stated.start()).isPresent()
             : lacksBiases
-                || !stated.takes(NewDefault.NATIVE_ENCODERS)
-                || (PyTorchEncoders.needsSecondVersion(read.model().base())
+                || !stated.takes(builtIn)
+                || (PyTorchDescription.needsSecondVersion(read.model().base())
                     && !stated.takes(NewDefault.NATIVE_ENCODERS_2));
-    return needsPyTorch ? PyTorchEncoders.describe(read) : read;
+    return needsPyTorch ? PyTorchDescription.describe(read) : read;
   }
 
   /** Returns the pooling of a job that states none; null for the checkpoint's own. */

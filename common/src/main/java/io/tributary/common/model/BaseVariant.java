@@ -7,7 +7,7 @@ import io.tributary.common.config.Checks;
  * Where a base model's family departs from the blocks that a job can choose for a new model.
  *
  * @param inputBias whether queries, keys and values have biases although nothing else has (Qwen2)
- * @param queryKeyNorm whether each head of queries and keys passes an RMSNorm (Qwen3)
+ * @param queryKeyNorm whether each head of queries and keys passes an RMSNorm (Qwen3, Gemma 3)
  * @param headWidth null for width ÷ heads
  * @param rotaryBands Llama 3's scaling of rotary positions, or null
  * @param paddingPosition RoBERTa's padding token, which is also the row of its position; the other
@@ -15,6 +15,7 @@ import io.tributary.common.config.Checks;
  * @param reluPooler whether the pooler ends in ReLU (DistilBERT), and not in tanh
  * @param camembert true for CamemBERT, which computes as RoBERTa does; else null
  * @param modernBert null in other families
+ * @param decoder null but for Gemma 3, Mistral, SmolLM3 and Granite
  */
 public record BaseVariant(
     boolean inputBias,
@@ -24,7 +25,8 @@ public record BaseVariant(
     Integer paddingPosition,
     boolean reluPooler,
     Boolean camembert,
-    ModernBert modernBert) {
+    ModernBert modernBert,
+    Decoder decoder) {
   /**
    * What ModernBERT adds (Warner et al., 2024).
    *
@@ -58,6 +60,49 @@ public record BaseVariant(
     }
   }
 
+  /**
+   * What a relative of Llama changes in its decoder. A null changes nothing.
+   *
+   * @param type the {@code model_type} of its {@code config.json}
+   * @param window how many tokens a token sees in a local layer, itself included
+   * @param globalEvery the last of every so many layers has no window
+   * @param localRotaryBase of the layers with a window, which then scale no positions
+   * @param unrotatedEvery the last of every so many layers has no rotary positions
+   * @param attentionScale multiplies the scores, in place of 1 ÷ √(head width)
+   * @param embeddingScale multiplies the tokens' embeddings
+   * @param residualScale multiplies what each sublayer adds to the residual stream
+   * @param logitDivisor divides a language model's logits
+   */
+  public record Decoder(
+      String type,
+      Integer window,
+      Integer globalEvery,
+      Double localRotaryBase,
+      Integer unrotatedEvery,
+      Double attentionScale,
+      Double embeddingScale,
+      Double residualScale,
+      Double logitDivisor) {
+    /** Checks every value. */
+    public Decoder {
+      Checks.required("model.base.variant.decoder.type", type);
+      requirePositive("window", window);
+      requirePositive("global-every", globalEvery);
+      requirePositive("local-rotary-base", localRotaryBase);
+      requirePositive("unrotated-every", unrotatedEvery);
+      requirePositive("attention-scale", attentionScale);
+      requirePositive("embedding-scale", embeddingScale);
+      requirePositive("residual-scale", residualScale);
+      requirePositive("logit-divisor", logitDivisor);
+    }
+
+    private static void requirePositive(String key, Number value) {
+      if (value != null) {
+        Checks.range("model.base.variant.decoder." + key, value.doubleValue(), 1e-12, 1e12);
+      }
+    }
+  }
+
   /** That of BERT, GPT-2 and Llama 2. */
   public static final BaseVariant PLAIN = new BaseVariant(false, false, null, null, null, false);
 
@@ -72,7 +117,29 @@ public record BaseVariant(
     }
   }
 
-  /** A family other than CamemBERT and ModernBERT. */
+  /** A family without a {@link Decoder}. */
+  public BaseVariant(
+      boolean inputBias,
+      boolean queryKeyNorm,
+      Integer headWidth,
+      RotaryBands rotaryBands,
+      Integer paddingPosition,
+      boolean reluPooler,
+      Boolean camembert,
+      ModernBert modernBert) {
+    this(
+        inputBias,
+        queryKeyNorm,
+        headWidth,
+        rotaryBands,
+        paddingPosition,
+        reluPooler,
+        camembert,
+        modernBert,
+        null);
+  }
+
+  /** The same, other than CamemBERT and ModernBERT. */
   public BaseVariant(
       boolean inputBias,
       boolean queryKeyNorm,
@@ -85,7 +152,18 @@ public record BaseVariant(
 
   /** Whether a layer attends only to nearby tokens. */
   public boolean attendsLocally(int layer) {
+    if (decoder != null && decoder.window() != null) {
+      return decoder.globalEvery() == null || (layer + 1) % decoder.globalEvery() != 0;
+    }
     return modernBert != null && layer % modernBert.globalEvery() != 0;
+  }
+
+  /**
+   * Whether each sublayer's output has a norm too, gains are stored less 1, and GeGLU takes the
+   * GELU by tanh.
+   */
+  public boolean hasGemmaBlocks() {
+    return decoder != null && decoder.type().equals("gemma3_text");
   }
 
   /** The row of the position embedding that belongs to a text's first token. */

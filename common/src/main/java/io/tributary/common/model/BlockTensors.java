@@ -47,6 +47,11 @@ public record BlockTensors(String prefix) {
     return prefix + ".attention.output";
   }
 
+  /** Gemma's norm of the attention's output. */
+  public String attentionOutputNorm() {
+    return prefix + ".attention.output-norm";
+  }
+
   /** Norm of the cross-attention. */
   public String crossNorm() {
     return prefix + ".cross.norm";
@@ -80,6 +85,11 @@ public record BlockTensors(String prefix) {
   /** (f, d); experts (E, f, d). */
   public String feedForwardOutput() {
     return prefix + ".feedforward.output";
+  }
+
+  /** Gemma's norm of the feed-forward's output. */
+  public String feedForwardOutputNorm() {
+    return prefix + ".feedforward.output-norm";
   }
 
   /** Experts: (d, E). */

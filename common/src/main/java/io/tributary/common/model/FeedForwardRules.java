@@ -30,7 +30,7 @@ public record FeedForwardRules(
     SWIGLU,
     /** Several SwiGLU networks, of which a router chooses for each token (Mixtral, 2024). */
     EXPERTS,
-    /** GELU(x·gate) ∘ (x·up), as in ModernBERT. Only a base model has it. */
+    /** GELU(x·gate) ∘ (x·up), as in ModernBERT and Gemma 3. Only a base model has it. */
     GEGLU;
 
     @Override

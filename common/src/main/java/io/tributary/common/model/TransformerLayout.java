@@ -225,6 +225,10 @@ final class TransformerLayout {
     }
     norm(names.feedForwardNorm(), trainsAll());
     feedForward(names);
+    if (config.variant().hasGemmaBlocks()) {
+      norm(names.attentionOutputNorm(), trainsAll());
+      norm(names.feedForwardOutputNorm(), trainsAll());
+    }
     if (isDinov2()) {
       sink.tensor(Patches.layerScale(names.attentionOutput()), ONES, trainsAll(), width);
       sink.tensor(Patches.layerScale(names.feedForwardOutput()), ONES, trainsAll(), width);

@@ -124,6 +124,9 @@ public record Caller(
   /** The same for a ModernBERT that states {@code silu-head}. */
   public static final String ENCODERS_2 = "encoders/2";
 
+  /** The same for Gemma 3, Mistral, SmolLM3 and Granite on the built-in engine. */
+  public static final String DECODERS = "decoders/1";
+
   /** The same for {@code model.head.window}. */
   public static final String WINDOWS = "windows/1";
 
@@ -162,6 +165,7 @@ public record Caller(
           NOISY_HEADS_2,
           ENCODERS,
           ENCODERS_2,
+          DECODERS,
           WINDOWS,
           TABLES_2,
           TABLES_3,

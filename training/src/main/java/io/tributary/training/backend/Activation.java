@@ -8,6 +8,8 @@ public enum Activation {
   SWIGLU,
   /** The same with the exact GELU in place of SiLU. */
   GEGLU,
+  /** The same with GELU's approximation by tanh. */
+  GEGLU_TANH,
   /** The exact GELU. */
   GELU_ERF,
   /** GELU's approximation by tanh. */

@@ -25,16 +25,17 @@ public final class RotaryAngles {
   public float[] at(int position, boolean inLocalLayer) {
     List<float[]> known = inLocalLayer ? ofLocalLayers : ofGlobalLayers;
     while (known.size() <= position) {
+      Double ownBase =
+          inLocalLayer ? new AttentionOptions(config).localRotaryBase().orElse(null) : null;
       PositionRules rules =
-          inLocalLayer
-              ? PositionRules.rotary(
-                  config.variant().modernBert().localRotaryBase(), PositionRules.Scaling.NONE, null)
-              : config.position();
+          ownBase == null
+              ? config.position()
+              : PositionRules.rotary(ownBase, PositionRules.Scaling.NONE, null);
       float[] angles = new float[2 * half];
       for (int i = 0; i < half; i++) {
         double angle = rules.rotaryAngle(known.size(), i, 2 * half);
         RotaryBands bands = config.variant().rotaryBands();
-        if (bands != null) {
+        if (bands != null && ownBase == null) {
           angle /= bands.slowdown(rules.rotaryAngle(1, i, 2 * half));
         }
         angles[i] = (float) StrictMath.cos(angle);

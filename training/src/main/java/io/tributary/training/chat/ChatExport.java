@@ -76,7 +76,7 @@ public final class ChatExport {
         .orElseGet(() -> FormatTemplate.of(ChatFormats.plain(files)));
   }
 
-  /** Left alone, Llama 3 would write today's date and Qwen3 would think first. */
+  /** Left alone, Llama 3 and Granite would write today's date, and Qwen3 would think first. */
   private String asFineTuned(String template) {
     ChatFormat thinking = format().filter(format -> format.thinking() != null).orElse(null);
     if (thinking != null) {
@@ -92,7 +92,7 @@ public final class ChatExport {
         + (format().filter(ChatFormat::reasoning).isPresent()
             ? "{% set enable_thinking = think is defined and think %}\n"
             : "")
-        + template;
+        + (dated ? template : TemplateProbes.withFixedDate(template));
   }
 
   /** The token that ends an answer. */

@@ -44,6 +44,14 @@ final class TemplateProbes {
     return this;
   }
 
+  /** Writes our date into a template, wherever it asks for today's in a pattern that we know. */
+  static String withFixedDate(String template) {
+    String fields = String.join("|", DATE_FIELDS.keySet());
+    return Pattern.compile("strftime_now\\((['\"])((?:" + fields + "|[ ,./-]){1,32})\\1\\)")
+        .matcher(template)
+        .replaceAll(call -> "'" + date(call.group(2)) + "'");
+  }
+
   private static String date(String pattern) {
     String date = pattern;
     for (Map.Entry<String, String> field : DATE_FIELDS.entrySet()) {

@@ -11,15 +11,17 @@ import io.tributary.training.export.ModelExport.Plan;
 import io.tributary.training.export.internal.tensors.ExportTensor;
 import io.tributary.training.pretrained.ChatFiles;
 import io.tributary.training.pretrained.Checkpoint;
+import io.tributary.training.pretrained.internal.families.LlamaRelative;
 import io.tributary.training.tokens.ByteVocabulary;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 
-/** A GGUF file for llama.cpp: a language model of the kind of Llama, Qwen2 or Qwen3. */
+/** A GGUF file for llama.cpp: a language model of Llama, Qwen or a {@link LlamaRelative}. */
 final class GgufModel implements Plan {
   /** What llama.cpp calls a file of singles, and one of halves. */
   private static final int ALL_F32 = 0;
@@ -43,7 +45,21 @@ final class GgufModel implements Plan {
             ? new GgufBytes()
             : new GgufTokenizer(config, ChatFiles.of(config, tokenizer));
     this.architecture =
-        config.variant().queryKeyNorm() ? "qwen3" : config.variant().inputBias() ? "qwen2" : LLAMA;
+        LlamaRelative.of(config)
+            .map(GgufModel::architecture)
+            .orElse(
+                config.variant().queryKeyNorm()
+                    ? "qwen3"
+                    : config.variant().inputBias() ? "qwen2" : LLAMA);
+  }
+
+  private static String architecture(LlamaRelative relative) {
+    return switch (relative) {
+      case GEMMA3_TEXT -> "gemma3";
+      case MISTRAL -> LLAMA;
+      case SMOLLM3 -> "smollm3";
+      case GRANITE -> "granite";
+    };
   }
 
   static Plan plan(String name, ModelConfig config, WeightType type, Path tokenizer) {
@@ -60,11 +76,21 @@ final class GgufModel implements Plan {
     return new GgufModel(name, (TransformerConfig) config, type, tokenizer);
   }
 
-  /** llama.cpp would ignore biases in Qwen3, and Llama 3's scaling in both Qwens. */
+  /** llama.cpp would ignore biases in Qwen3, and Llama 3's scaling in Qwen, Gemma and SmolLM3. */
   private static void requireFamily(TransformerConfig config) {
     BaseVariant variant = config.variant();
+    Integer unrotatedEvery = variant.decoder() == null ? null : variant.decoder().unrotatedEvery();
+    if (unrotatedEvery != null && unrotatedEvery != 4) {
+      throw UserErrorException.usage(
+          "%s has a layer without rotary positions every %d layers, but llama.cpp has one every 4: take safetensors or peft"
+              .formatted(config.base(), unrotatedEvery));
+    }
     long traits =
-        Stream.of(variant.queryKeyNorm(), variant.inputBias(), variant.rotaryBands() != null)
+        Stream.of(
+                unrotatedEvery != null,
+                variant.queryKeyNorm(),
+                variant.inputBias(),
+                variant.rotaryBands() != null)
             .filter(has -> has)
             .count();
     if (config.base().architecture() != null
@@ -74,7 +100,7 @@ final class GgufModel implements Plan {
         || traits > 1
         || (variant.inputBias() && config.attentionWidth() != config.width())) {
       throw UserErrorException.usage(
-          "--format gguf writes models that generate text and are built like Llama, Qwen2 or Qwen3, and this one on %s is none: take safetensors or peft"
+          "--format gguf writes models that generate text and are built like Llama, Qwen2, Qwen3, Gemma 3, Mistral, SmolLM3 or Granite on the built-in engine, and this one on %s is none: take safetensors or peft"
               .formatted(config.base()));
     }
   }
@@ -112,8 +138,9 @@ final class GgufModel implements Plan {
   private void write(
       List<ExportTensor> huggingFace, int positions, Map<String, String> metadata, OutputStream out)
       throws IOException {
+    boolean turnsNeighbours = Set.of(LLAMA, "smollm3", "granite").contains(architecture);
     List<ExportTensor> tensors =
-        vocabulary.fitted(GgufTensors.of(config, huggingFace, architecture.equals(LLAMA)));
+        vocabulary.fitted(GgufTensors.of(config, huggingFace, turnsNeighbours));
     GgufHeader header = new GgufHeader();
     describeModel(header, tensors.get(0).rows(), positions);
     metadata.forEach(header::text);
@@ -134,13 +161,18 @@ final class GgufModel implements Plan {
 
   private void describeModel(GgufHeader header, int tokens, int positions) {
     PositionRules position = config.position();
+    BaseVariant.Decoder decoder = config.variant().decoder();
+    // llama.cpp has no window for Mistral, so its answers are right only within the first one.
+    boolean losesWindow = architecture.equals(LLAMA) && config.variant().attendsLocally(0);
     header
         .text("general.architecture", architecture)
         .text("general.name", name)
         .number("general.alignment", GgufHeader.ALIGNMENT)
         .number("general.file_type", type == WeightType.F32 ? ALL_F32 : MOSTLY_F16)
         .number(architecture + ".vocab_size", tokens)
-        .number(architecture + ".context_length", positions)
+        .number(
+            architecture + ".context_length",
+            losesWindow ? Math.min(positions, decoder.window()) : positions)
         .number(architecture + ".embedding_length", config.width())
         .number(architecture + ".block_count", config.layers())
         .number(architecture + ".feed_forward_length", config.feedForwardWidth())
@@ -160,6 +192,18 @@ final class GgufModel implements Plan {
       header
           .text(architecture + ".rope.scaling.type", "linear")
           .number(architecture + ".rope.scaling.factor", position.factor().floatValue());
+    }
+    if (architecture.equals("gemma3")) {
+      header
+          .number("gemma3.attention.sliding_window", decoder.window())
+          .number("gemma3.attention.sliding_window_pattern", decoder.globalEvery())
+          .number("gemma3.rope.freq_base_swa", decoder.localRotaryBase().floatValue());
+    } else if (architecture.equals("granite")) {
+      header
+          .number("granite.attention.scale", decoder.attentionScale().floatValue())
+          .number("granite.embedding_scale", decoder.embeddingScale().floatValue())
+          .number("granite.residual_scale", decoder.residualScale().floatValue())
+          .number("granite.logit_scale", decoder.logitDivisor().floatValue());
     }
   }
 }

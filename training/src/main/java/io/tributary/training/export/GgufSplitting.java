@@ -18,6 +18,13 @@ final class GgufSplitting {
 
   private static final String WORDS =
       "Split Isolated (?i:'s|'t|'re|'ve|'m|'ll|'d)|[^\\r\\n\\p{L}\\p{N}]?\\p{L}+|%s| ?[^\\s\\p{L}\\p{N}]+[\\r\\n]*|\\s*[\\r\\n]+|\\s+(?!\\S)|\\s+, ByteLevel";
+  private static final String TEKKEN =
+      "Split Isolated %1$s%2$s*%3$s+|%1$s%2$s+%3$s*|\\p{N}| ?[^\\s\\p{L}\\p{N}]+[\\r\\n/]*|\\s*[\\r\\n]+|\\s+(?!\\S)|\\s+, ByteLevel"
+          .formatted(
+              "[^\\r\\n\\p{L}\\p{N}]?",
+              "[\\p{Lu}\\p{Lt}\\p{Lm}\\p{Lo}\\p{M}]",
+              "[\\p{Ll}\\p{Lm}\\p{Lo}\\p{M}]");
+
   private static final Map<String, String> NAMES =
       Map.of(
           "BPE, ByteLevel use_regex",
@@ -30,6 +37,12 @@ final class GgufSplitting {
           "dbrx",
           "BPE, " + WORDS.replace("%s", "\\p{N}"),
           "qwen2",
+          "BPE ignore_merges, " + TEKKEN,
+          "tekken",
+          "BPE byte_fallback, Replace",
+          SENTENCE_PIECE,
+          "BPE byte_fallback, Replace, Split MergedWithPrevious  ", // at spaces, and none is left
+          SENTENCE_PIECE,
           "BPE byte_fallback, Prepend, Replace",
           SENTENCE_PIECE,
           "BPE byte_fallback, Metaspace",
@@ -50,7 +63,7 @@ final class GgufSplitting {
     }
     if (!NAMES.containsKey(rules)) {
       throw UserErrorException.usage(
-          "--format gguf writes tokenizers like those of Llama, Qwen, SmolLM and GPT-2, but this one is %s: use --format safetensors, and llama.cpp's convert_hf_to_gguf.py"
+          "--format gguf writes tokenizers like those of Llama, Qwen, Gemma, Mistral, SmolLM and GPT-2, but this one is %s: use --format safetensors, and llama.cpp's convert_hf_to_gguf.py"
               .formatted(OneLine.of(rules)));
     }
     return NAMES.get(rules);
@@ -71,7 +84,7 @@ final class GgufSplitting {
                   + " "
                   + part.path("behavior").asText()
                   + " "
-                  + part.path("pattern").path("Regex").asText());
+                  + part.at("/pattern/Regex").asText(part.at("/pattern/String").asText()));
       default ->
           Stream.of(
               type

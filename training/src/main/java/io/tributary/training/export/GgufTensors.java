@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A model's tensors by llama.cpp's names, made of those of Hugging Face's file.
@@ -34,6 +35,18 @@ final class GgufTensors {
           Map.entry("mlp.up_proj", "ffn_up"),
           Map.entry("mlp.down_proj", "ffn_down"));
 
+  /** In Gemma, {@code post_attention_layernorm} is another norm than in Llama. */
+  private static final List<Map.Entry<String, String>> OF_GEMMA_BLOCK =
+      Stream.concat(
+              OF_BLOCK.stream().filter(module -> !module.getValue().equals("ffn_norm")),
+              Stream.of(
+                  Map.entry("post_attention_layernorm", "post_attention_norm"),
+                  Map.entry("pre_feedforward_layernorm", "ffn_norm"),
+                  Map.entry("post_feedforward_layernorm", "post_ffw_norm")))
+          .toList();
+
+  private static final int LAYERS_OF_GEMMA_27B = 62;
+
   private GgufTensors() {}
 
   /** Lists them: the embedding first, and last the output unless it is tied. */
@@ -41,13 +54,17 @@ final class GgufTensors {
       TransformerConfig config, List<ExportTensor> huggingFace, boolean turnsNeighbours) {
     Map<String, ExportTensor> theirs =
         huggingFace.stream().collect(Collectors.toMap(ExportTensor::name, Function.identity()));
+    boolean gemma = config.variant().hasGemmaBlocks();
+    theirs.replaceAll(
+        (name, tensor) ->
+            gemma && name.endsWith("norm.weight") ? gemmaGain(config, tensor) : tensor);
     List<ExportTensor> tensors = new ArrayList<>();
     tensors.add(theirs.get("model.embed_tokens.weight").named("token_embd.weight"));
     if (config.variant().rotaryBands() != null) {
       tensors.add(rotaryFactors(config));
     }
     for (int layer = 0; layer < config.layers(); layer++) {
-      for (Map.Entry<String, String> module : OF_BLOCK) {
+      for (Map.Entry<String, String> module : gemma ? OF_GEMMA_BLOCK : OF_BLOCK) {
         for (String part : List.of(".weight", ".bias")) {
           ExportTensor tensor = theirs.get(LlamaTensors.layer(layer) + module.getKey() + part);
           if (tensor != null) {
@@ -64,6 +81,30 @@ final class GgufTensors {
       tensors.add(theirs.get(LlamaTensors.HEAD).named(OUTPUT));
     }
     return tensors;
+  }
+
+  /**
+   * Adds the 1 that Gemma's gains lack. llama.cpp derives the scale of attention from the model's
+   * sizes, so the queries' gain makes up for any other scale.
+   */
+  private static ExportTensor gemmaGain(TransformerConfig config, ExportTensor stored) {
+    int assumed =
+        config.layers() == LAYERS_OF_GEMMA_27B
+            ? config.width() / config.heads()
+            : config.headWidth();
+    double factor =
+        stored.name().contains(".q_norm.")
+            ? config.variant().decoder().attentionScale() * Math.sqrt(assumed)
+            : 1;
+    return new ExportTensor(
+        stored.name(),
+        stored.shape(),
+        (row, into) -> {
+          stored.source().read(row, into);
+          for (int i = 0; i < into.length; i++) {
+            into[i] = (float) ((1 + into[i]) * factor);
+          }
+        });
   }
 
   /** Llama 3's scaling: by what each pair's angle is divided. */

@@ -16,8 +16,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** A model's {@code tokenizer.json} and chat template. */
 final class GgufTokenizer implements GgufVocabulary {
@@ -37,7 +39,7 @@ final class GgufTokenizer implements GgufVocabulary {
       throw new UncheckedIOException(e);
     }
     splitting = GgufSplitting.of(json);
-    if (files.tokenizer().vocabularySize() > model.vocabularySize()) {
+    if (model.base() == null && files.tokenizer().vocabularySize() > model.vocabularySize()) {
       throw UserErrorException.usage(
           "the tokenizer has %d tokens but the model %d: give the tokenizer that belongs to it"
               .formatted(files.tokenizer().vocabularySize(), model.vocabularySize()));
@@ -57,16 +59,22 @@ final class GgufTokenizer implements GgufVocabulary {
                         : NORMAL_TOKEN));
     json.path("added_tokens")
         .forEach(
-            token ->
-                put(
-                    token.path("id"),
-                    token.path("content").asText(),
-                    token.path("special").asBoolean() ? CONTROL_TOKEN : USER_DEFINED_TOKEN));
+            token -> put(token.path("id"), token.path("content").asText(), typeOfAdded(token)));
+  }
+
+  /** llama.cpp prints a user-defined token as it is spelled, which would spoil Gemma's indents. */
+  private int typeOfAdded(JsonNode token) {
+    boolean spaces = isSentencePiece() && token.path("content").asText().matches("▁+");
+    return token.path("special").asBoolean()
+        ? CONTROL_TOKEN
+        : spaces ? NORMAL_TOKEN : USER_DEFINED_TOKEN;
   }
 
   private void put(JsonNode id, String text, int type) {
-    tokens.set(id.asInt(), text);
-    types.set(id.asInt(), type);
+    if (id.asInt() < tokens.size()) { // Gemma 3's token for images has no row
+      tokens.set(id.asInt(), text);
+      types.set(id.asInt(), type);
+    }
   }
 
   private boolean isSentencePiece() {
@@ -145,7 +153,11 @@ final class GgufTokenizer implements GgufVocabulary {
     // llama.cpp has one setting for texts and conversations; a chat model's is that of its
     // conversations.
     Optional<String> opening = chat.format().map(format -> format.begin() + format.user().before());
-    String scheme = json.path("pre_tokenizer").path("prepend_scheme").asText("always");
+    boolean prepends =
+        Stream.of("normalizer", "pre_tokenizer")
+            .flatMap(key -> json.path(key).findValuesAsText("type").stream())
+            .anyMatch(Set.of("Prepend", "Metaspace")::contains);
+    String scheme = json.at("/pre_tokenizer/prepend_scheme").asText(prepends ? "always" : "never");
     boolean opensWithSpecial =
         opening
             .filter(text -> files.tokenizer().added().values().stream().anyMatch(text::startsWith))

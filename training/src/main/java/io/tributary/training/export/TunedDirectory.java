@@ -21,6 +21,7 @@ import io.tributary.training.export.internal.tensors.SafetensorsOutput;
 import io.tributary.training.export.internal.tensors.SmallFiles;
 import io.tributary.training.pretrained.Checkpoint;
 import io.tributary.training.pretrained.ClassNames;
+import io.tributary.training.pretrained.internal.families.LlamaRelative;
 import io.tributary.training.pretrained.internal.formats.ImageProcessor;
 import io.tributary.training.pretrained.internal.heads.ConstrainedTags;
 import io.tributary.training.tokens.SpecialTokens;
@@ -142,8 +143,14 @@ record TunedDirectory(
     ChatExport.restate(config, files);
     ImageProcessor.restate(config.base().vision(), files);
     ObjectNode model = keys(files, CONFIG);
+    Optional<LlamaRelative> relative = LlamaRelative.of(config);
     if (!tensors.headless()) {
-      model.putArray("architectures").add(base.family().architecture(config.head()));
+      model
+          .putArray("architectures")
+          .add(
+              relative
+                  .map(own -> own.architecture(config.head()))
+                  .orElse(base.family().architecture(config.head())));
     }
     // Loaded as the source's bfloat16, much of a small change would be rounded away.
     String numbers = type == WeightType.F32 ? "float32" : "float16";
@@ -152,7 +159,9 @@ record TunedDirectory(
     PooledExports.unmark(model);
     pooling(base).ifPresent(layer -> layer.describe(model));
     if (asAdapter && VisionRules.of(config).isEmpty()) {
-      nameTokenizer(model.path("tokenizer_class").asText(base.family().tokenizerClass()), files);
+      String usual =
+          relative.map(LlamaRelative::tokenizerClass).orElse(base.family().tokenizerClass());
+      nameTokenizer(model.path("tokenizer_class").asText(usual), files);
     }
     if (config.head().languageModel()) {
       if (!tensors.headless()) {

@@ -18,7 +18,8 @@ final class FeedForwardActivation implements Mixer {
         switch (rules.kind()) {
           case GELU -> Activation.GELU_TANH;
           case GELU_ERF -> Activation.GELU_ERF;
-          case GEGLU -> Activation.GEGLU;
+          case GEGLU ->
+              space.config.variant().hasGemmaBlocks() ? Activation.GEGLU_TANH : Activation.GEGLU;
           case SWIGLU, EXPERTS -> Activation.SWIGLU;
         };
   }

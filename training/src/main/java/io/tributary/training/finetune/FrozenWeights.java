@@ -1,5 +1,6 @@
 package io.tributary.training.finetune;
 
+import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
@@ -65,7 +66,12 @@ final class FrozenWeights implements AutoCloseable {
     for (TensorSpec tensor : whole.wholeLayout().tensors()) {
       Key key = new Key(tensor.name(), trained.find(tensor.name()).isPresent());
       if (whole.isInBase(tensor.name()) && !tensors.containsKey(key)) {
-        tensors.put(key, reader.read(tensor, parts.get(tensor.name()), key.trained()));
+        List<Checkpoint.Part> own = parts.get(tensor.name());
+        boolean lacksOne =
+            whole.variant().hasGemmaBlocks() && tensor.name().endsWith(ModelTensors.gain(""));
+        tensors.put(
+            key,
+            lacksOne ? reader.readPlusOne(own.get(0)) : reader.read(tensor, own, key.trained()));
       }
     }
   }

@@ -19,11 +19,13 @@ final class Head {
   private final HeadLayer hidden; // or null
   private final Linear last;
   private final Optional<TokenRows> trainedRows;
+  private final Tensor factors; // of the logits, applied to the narrower input; or null
   private Tensor input; // of the last layer
 
   Head(Workspace space) {
     this.space = space;
     this.trainedRows = TokenRows.ofHead(space);
+    this.factors = space.factors(own -> own.logitDivisor() == null ? null : 1 / own.logitDivisor());
     this.hidden = HeadLayer.of(space);
     this.last =
         new Linear(
@@ -37,6 +39,11 @@ final class Head {
 
   /** What the last layer reads. */
   Tensor lastInput(Tensor x) {
+    if (factors != null) {
+      Tensor scaled = space.scratch("head.scaled", x.rows(), x.columns());
+      space.backend.multiply(x, factors, scaled);
+      return scaled;
+    }
     return hidden == null ? x : hidden.forward(x);
   }
 
@@ -92,6 +99,9 @@ final class Head {
   void backward(Tensor gradLogits, Tensor gradInput) {
     last.backward(gradLogits, false, gradInput);
     trainedRows.ifPresent(rows -> rows.logitsBackward(input, gradLogits, gradInput));
+    if (factors != null) {
+      space.backend.multiply(gradInput, factors, gradInput);
+    }
     if (hidden != null) {
       space.backend.copy(hidden.backward(gradInput), gradInput);
     }

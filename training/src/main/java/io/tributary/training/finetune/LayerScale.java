@@ -6,7 +6,10 @@ import java.util.Objects;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** DINOv2's factor for each column of a sublayer's output (Touvron et al., 2021). */
+/**
+ * DINOv2's factor for each column of a sublayer's output (Touvron et al., 2021), or Granite's for
+ * all columns.
+ */
 @NullMarked
 final class LayerScale {
   private final Workspace space;

@@ -30,8 +30,12 @@ final class Norm {
 
   /** The input is not needed afterwards. */
   Tensor forward(Tensor input) {
+    return forward(input, space.saved(layer, role, input.rows(), input.columns()));
+  }
+
+  /** The output may be the input. */
+  Tensor forward(Tensor input, Tensor output) {
     NormRules rules = space.config.norm();
-    Tensor output = space.saved(layer, role, input.rows(), input.columns());
     if (!isPresent()) {
       space.backend.copy(input, output);
       return output;

@@ -4,13 +4,14 @@ import io.tributary.common.model.BlockTensors;
 import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.backend.AttentionOps;
+import io.tributary.training.backend.AttentionOptions;
 import io.tributary.training.backend.Normalization;
 import io.tributary.training.backend.Tensor;
 import io.tributary.training.backend.Weight;
 
 /**
- * Self-attention from qkv (N, (H + 2K) · s) to (N, H · s). Before it, Qwen3 normalizes each head of
- * the queries and keys, and a family without position embeddings rotates them.
+ * Self-attention from qkv (N, (H + 2K) · s) to (N, H · s). Before it, Qwen3 and Gemma 3 normalize
+ * each head of the queries and keys, and a family without position embeddings rotates them.
  */
 final class SelfAttention implements Mixer {
   private final Workspace space;
@@ -67,7 +68,7 @@ final class SelfAttention implements Mixer {
   }
 
   private void rotate(AttentionOps attention, Tensor qkv, boolean inverse) {
-    if (config.rotaryWidth() > 0) {
+    if (new AttentionOptions(config).rotates(layer)) {
       int heads = config.heads() + config.keyValueHeads();
       attention.rotate(layer, qkv.columns(0, heads * config.rotaryWidth()), inverse);
     }

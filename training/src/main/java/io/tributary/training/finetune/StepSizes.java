@@ -2,6 +2,7 @@ package io.tributary.training.finetune;
 
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.internal.vision.Patches;
+import io.tributary.training.backend.AttentionOptions;
 import io.tributary.training.backend.BackendKind;
 import io.tributary.training.backend.nd4j.Nd4jBackend;
 import java.util.Objects;
@@ -101,6 +102,7 @@ record StepSizes(TransformerConfig model, BackendKind backend) {
             + (Patches.of(model.base()).filter(Patches::dinov2).isPresent()
                 ? 2L * model.width()
                 : 0)
+            + (model.variant().hasGemmaBlocks() ? 2L * model.width() + 64 : 0)
             + 2 * keys
             + (model.feedForward().gated() ? 2L : 1L) * model.feedForwardWidth();
     long lora = 4L * model.layers() * (Objects.requireNonNullElse(model.tuning().rank(), 0) + 15);
@@ -135,7 +137,7 @@ record StepSizes(TransformerConfig model, BackendKind backend) {
     long widest = Math.max(model.vocabularySize(), 2L * model.feedForwardWidth());
     return padded * (3L * model.attentionWidth() + 4 * keys)
         + 2 * scores
-        + length * length // the mask
+        + (new AttentionOptions(model).localRadius().isPresent() ? 2 : 1) * length * length // masks
         + rows * (2L * model.feedForwardWidth() + 4L * model.width() + 4L * model.attentionWidth())
         + Math.min(limit, rows * rows) // one-hot rows
         + 2

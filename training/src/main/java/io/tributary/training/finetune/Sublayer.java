@@ -1,5 +1,6 @@
 package io.tributary.training.finetune;
 
+import io.tributary.common.model.BaseVariant;
 import io.tributary.common.model.BlockTensors;
 import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.internal.vision.Patches;
@@ -11,7 +12,7 @@ import java.util.List;
 
 /**
  * Half of a transformer's block on (N, d): x + f(norm(x)), or as in BERT norm(x + f(x)), where f is
- * a {@link Mixer} between two linear layers.
+ * a {@link Mixer} between two linear layers. Some families scale or normalize the output of f.
  */
 final class Sublayer {
   private final Workspace space;
@@ -24,6 +25,7 @@ final class Sublayer {
   private final Mixer mixer;
   private final Linear second;
   private final LayerScale scale; // or null
+  private final Norm outputNorm;
   private final int mixedWidth;
 
   private Tensor projected; // (N, first.outputs)
@@ -47,7 +49,12 @@ final class Sublayer {
             /* inBlock= */ true);
     String output = attends ? names.attentionOutput() : names.feedForwardOutput();
     this.second = new Linear(space, output, /* inBlock= */ true);
-    Weight factors = space.weight(Patches.layerScale(output));
+    this.outputNorm =
+        new Norm(
+            space, layer, attends ? names.attentionOutputNorm() : names.feedForwardOutputNorm());
+    Tensor fixed = space.factors(BaseVariant.Decoder::residualScale);
+    Weight factors =
+        fixed == null ? space.weight(Patches.layerScale(output)) : new Weight(fixed, null, false);
     this.scale = factors == null ? null : new LayerScale(space, layer, role, factors);
     this.mixedWidth = attends ? space.config.attentionWidth() : space.config.feedForwardWidth();
   }
@@ -73,7 +80,10 @@ final class Sublayer {
     mixer.forward(attention, projected, mixed);
     Tensor sum = kept != null ? gather(x, "kept.sum") : preNorm ? x : copy(x);
     Tensor input = kept == null ? mixed : gather(mixed, "kept.mixed");
-    if (scale == null) {
+    if (outputNorm.isPresent()) {
+      Tensor output = space.scratch("unnormed", sum.rows(), sum.columns());
+      backend.add(outputNorm.forward(second.forward(input, false, output), output), sum);
+    } else if (scale == null) {
       second.forward(input, true, sum);
     } else {
       scale.add(second, input, sum);
@@ -89,7 +99,10 @@ final class Sublayer {
   Tensor backward(
       AttentionOps attention, Tensor gradOutput, List<Workspace.Owner> owners, boolean needed) {
     Tensor gradient = preNorm ? gradOutput : norm.backward(gradOutput);
-    Tensor gradSecond = scale == null ? gradient : scale.backward(gradient);
+    Tensor gradSecond =
+        outputNorm.isPresent()
+            ? outputNorm.backward(copy(gradient))
+            : scale == null ? gradient : scale.backward(gradient);
     Tensor gradMixed =
         second.inputGradient(
             gradSecond, false, space.scratch(role + ".grad-mixed", gradient.rows(), mixedWidth));

@@ -67,6 +67,18 @@ final class TensorReader {
     }
   }
 
+  /** Reads a gain that is stored less 1. The sum needs float32. */
+  Weight readPlusOne(Part part) {
+    float[] gains = new float[part.columns()];
+    checkpoint.read(part.theirs(), 0, gains, gains.length);
+    for (int i = 0; i < gains.length; i++) {
+      gains[i] += 1;
+    }
+    Tensor value = backend.allocate(1, gains.length, false);
+    backend.write(gains, value);
+    return new Weight(value, null, false);
+  }
+
   private void addFirstRow(String name, Tensor sum) {
     Tensor first = backend.scratch("added-row", 1, sum.columns());
     readAsStored(name, first);

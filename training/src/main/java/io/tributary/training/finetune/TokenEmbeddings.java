@@ -1,5 +1,6 @@
 package io.tributary.training.finetune;
 
+import io.tributary.common.model.BaseVariant;
 import io.tributary.common.model.ModelTensors;
 import io.tributary.training.backend.Backend;
 import io.tributary.training.backend.Sequence;
@@ -19,12 +20,14 @@ final class TokenEmbeddings implements Embeddings {
   private final Weight tokens; // (V, d)
   private final Weight positions; // with token type 0 added; null where they are rotary
   private final Optional<TokenRows> trainedRows;
+  private final Tensor scale; // (1, d), or null
   private Tensor types; // (2, d): what each type adds to type 0; read at the first pair of texts
 
   TokenEmbeddings(Workspace space) {
     this.space = space;
     this.backend = space.backend;
     this.trainedRows = TokenRows.ofEmbedding(space);
+    this.scale = space.factors(BaseVariant.Decoder::embeddingScale);
     this.tokens = space.weight(ModelTensors.TOKEN_EMBEDDING);
     this.positions = space.weight(ModelTensors.POSITION_EMBEDDING);
   }
@@ -38,6 +41,9 @@ final class TokenEmbeddings implements Embeddings {
     Tensor x = space.scratch("embedded", ids.length, space.config.width());
     backend.gatherRows(tokens.value(), ids, false, x);
     trainedRows.ifPresent(rows -> rows.embed(ids, x));
+    if (scale != null) {
+      backend.multiply(x, scale, x);
+    }
     if (positions != null) {
       backend.gatherRows(positions.value(), joined(sequences, this::positionRows), true, x);
     }
@@ -51,6 +57,9 @@ final class TokenEmbeddings implements Embeddings {
 
   @Override
   public void backward(List<Sequence> sequences, Tensor gradient) {
+    if (scale != null) {
+      backend.multiply(gradient, scale, gradient);
+    }
     trainedRows.ifPresent(
         rows -> rows.embedBackward(joined(sequences, Sequence::tokens), gradient));
     if (tokens.gradient() == null) {

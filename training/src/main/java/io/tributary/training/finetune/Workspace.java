@@ -1,5 +1,6 @@
 package io.tributary.training.finetune;
 
+import io.tributary.common.model.BaseVariant;
 import io.tributary.common.model.FrozenAdapters;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.tensor.TensorSpec;
@@ -8,9 +9,12 @@ import io.tributary.training.backend.Parameters;
 import io.tributary.training.backend.Tensor;
 import io.tributary.training.backend.Weight;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * All memory of one engine: its view of the weights, their gradients, and the activations of a
@@ -78,6 +82,17 @@ final class Workspace implements AutoCloseable {
     constants.add(tensor);
     backend.write(values, tensor);
     return tensor;
+  }
+
+  /** A row (1, d) that is filled with one of the decoder's factors; null if it has none. */
+  Tensor factors(Function<BaseVariant.Decoder, Double> option) {
+    Double factor = Optional.ofNullable(config.variant().decoder()).map(option).orElse(null);
+    if (factor == null) {
+      return null;
+    }
+    float[] row = new float[config.width()];
+    Arrays.fill(row, factor.floatValue());
+    return constant(1, row.length, row);
   }
 
   /** Null if the model has no such tensor. */

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.base.CachedStarts;
 import io.tributary.common.base.FineTuningDefaults.NewDefault;
 import io.tributary.common.base.Pretrained;
+import io.tributary.common.base.PyTorchDescription;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.Kinds;
@@ -86,7 +87,11 @@ final class ContinuedModels {
   /** Continues a checkpoint's own head, if a job of ours has trained it or the classes differ. */
   Optional<StatedJob> ofCheckpoint(BaseImport imported) {
     BaseModel base = imported.model().base();
-    if (!mayContinue() || base.architecture() != null || imported.classes() == null) {
+    boolean onPyTorch =
+        base.architecture() != null
+            || (PyTorchDescription.isNativeDecoder(base)
+                && !stated.takes(NewDefault.NATIVE_DECODERS));
+    if (!mayContinue() || onPyTorch || imported.classes() == null) {
       return Optional.empty();
     }
     ModelHistory history =

@@ -1,7 +1,7 @@
 package io.tributary.training.jobs;
 
 import io.tributary.common.base.Pretrained;
-import io.tributary.common.base.PyTorchEncoders;
+import io.tributary.common.base.PyTorchDescription;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
@@ -69,7 +69,7 @@ public final class MergedBase {
     return model
         .edit()
         .base(
-            (model.base().architecture() == null ? merged : PyTorchEncoders.describe(merged))
+            (model.base().architecture() == null ? merged : PyTorchDescription.describe(merged))
                 .pooledBy(model.head().pooling())
                 .base())
         .head(Kinds.create(HeadRules.class, head))

@@ -49,8 +49,19 @@ public final class LlamaTensors {
       }
       to.matrix(
           from + "self_attn.o_proj.weight", ModelTensors.weight(names.attentionOutput()), true);
-      to.vector(
-          from + "post_attention_layernorm.weight", ModelTensors.gain(names.feedForwardNorm()));
+      if (model.variant().hasGemmaBlocks()) {
+        to.vector(
+            from + "post_attention_layernorm.weight",
+            ModelTensors.gain(names.attentionOutputNorm()));
+        to.vector(
+            from + "pre_feedforward_layernorm.weight", ModelTensors.gain(names.feedForwardNorm()));
+        to.vector(
+            from + "post_feedforward_layernorm.weight",
+            ModelTensors.gain(names.feedForwardOutputNorm()));
+      } else {
+        to.vector(
+            from + "post_attention_layernorm.weight", ModelTensors.gain(names.feedForwardNorm()));
+      }
       String gateAndUp = ModelTensors.weight(names.feedForwardInput());
       to.matrix(from + "mlp.gate_proj.weight", gateAndUp, 0, inner, true);
       to.matrix(from + "mlp.up_proj.weight", gateAndUp, inner, inner, true);

@@ -23,6 +23,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.IntStream;
 
 /**
  * A Hugging Face directory that has become a base model in the {@link BaseFiles#cache}. Neither the
@@ -84,7 +85,7 @@ public record BaseImport(TransformerConfig model, List<String> classes) {
       TransformerConfig model =
           checkpoint.described().model(BaseCopies.unpacked(name, revision), head);
       List<Checkpoint.Part> parts = checkpoint.parts(model);
-      requireTokens(files, tokens(files), model.vocabularySize());
+      requireTokens(files, model.vocabularySize(), model.variant().decoder() != null);
       String digest =
           BaseCopies.keep(
               files,
@@ -136,8 +137,12 @@ public record BaseImport(TransformerConfig model, List<String> classes) {
             files.fingerprint(), any -> StatedTokens.tokenizer(files).vocabularySize());
   }
 
-  static void requireTokens(SourceFiles files, int tokens, int vocabulary) {
-    if (tokens > vocabulary) {
+  static void requireTokens(SourceFiles files, int vocabulary, boolean addedMayLieBeyond) {
+    int tokens = tokens(files);
+    if (tokens > vocabulary
+        && !(addedMayLieBeyond
+            && IntStream.range(vocabulary, tokens)
+                .allMatch(StatedTokens.tokenizer(files).added()::containsKey))) {
       throw Malformed.unsupported(
           files.path(SourceFiles.TOKENIZER),
           "the tokenizer has %d tokens but the model %d: give the tokenizer that belongs to it"

@@ -16,7 +16,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.stream.IntStream;
 
 /**
  * The files of a checkpoint of any architecture, for the engine that leaves their meaning to
@@ -118,11 +117,7 @@ public final class BaseSource {
    * does.
    */
   public void requireVocabulary(int size) {
-    int tokens = BaseImport.tokens(files);
-    if (tokens > size
-        && !IntStream.range(size, tokens).allMatch(tokenizer().added()::containsKey)) {
-      BaseImport.requireTokens(files, tokens, size);
-    }
+    BaseImport.requireTokens(files, size, /* addedMayLieBeyond= */ true);
   }
 
   /** Packs them, unless the cache has that base model. */

@@ -126,7 +126,7 @@ public final class Checkpoint implements AutoCloseable {
     return Families.isNative(HuggingFaceConfig.read(directory.resolve(SourceFiles.CONFIG)));
   }
 
-  /** Its family. */
+  /** Its family. That of Gemma 3, Mistral, SmolLM3 and Granite is Llama. */
   public Family family() {
     return family;
   }

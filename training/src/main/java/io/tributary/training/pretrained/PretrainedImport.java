@@ -112,7 +112,9 @@ public final class PretrainedImport {
       ModelKind kind = CheckpointModel.kind(config, file);
       if (!kind.variant().equals(BaseVariant.PLAIN)) {
         throw config.refused(
-            kind.variant().headWidth() == null ? "model_type" : "head_dim",
+            kind.variant().headWidth() == null || kind.variant().decoder() != null
+                ? "model_type"
+                : "head_dim",
             "only a base model has this checkpoint's blocks: use model.from, or `tributary model import`");
       }
       Optional<ClassifierFiles> classifier =

@@ -18,6 +18,7 @@ import io.tributary.training.pretrained.Checkpoint;
 import io.tributary.training.pretrained.RefusedKey;
 import io.tributary.training.pretrained.internal.bases.BaseOutline;
 import io.tributary.training.pretrained.internal.families.Families;
+import io.tributary.training.pretrained.internal.families.LlamaRelative;
 import io.tributary.training.pretrained.internal.families.VisionKind;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import io.tributary.training.pretrained.internal.formats.ImageProcessor;
@@ -96,11 +97,12 @@ public final class TorchImport {
     try {
       return natively.get();
     } catch (UserErrorException refusal) {
-      // Releases gave every variant of these two to transformers.
+      // Releases gave every variant of these families to transformers.
       boolean keepsEngine =
           refusal.getCause() instanceof RefusedKey
-              && Set.of(Checkpoint.Family.CAMEMBERT, Checkpoint.Family.MODERNBERT)
-                  .contains(Families.of(config));
+              && (LlamaRelative.of(config).isPresent()
+                  || Set.of(Checkpoint.Family.CAMEMBERT, Checkpoint.Family.MODERNBERT)
+                      .contains(Families.of(config)));
       if (!keepsEngine && !RefusedKey.needsTransformers(refusal)) {
         throw refusal;
       }

@@ -52,8 +52,11 @@ public final class BackendCases {
             .modelConfig();
   }
 
-  /** A family with each head and each kind of tuning. */
+  /** A family with each head and each kind of tuning; Llama's relatives share most with it. */
   public List<TransformerConfig> all(String family) {
+    if (FamilyCheckpoints.RELATIVES.contains(family)) {
+      return List.of(model(family, "{kind: lora, tokens: [3]}", ""), model(family, FULL, ""));
+    }
     String language = FamilyCheckpoints.ENCODERS.contains(family) ? MASKED : "";
     boolean unbiased = List.of("llama", "qwen3", "modernbert").contains(family);
     List<TransformerConfig> models = new ArrayList<>();

@@ -149,6 +149,7 @@ class ChatOracleTest {
             "gemma3",
             "mistral",
             "smollm3",
+            "granite",
             "deepseek_r1_distill",
             "qwen3_thinking_2507")) {
       assertThat(derived.get(name).system()).as(name).isNotNull();
@@ -222,7 +223,18 @@ class ChatOracleTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"real", "smollm2", "llama3_2", "qwen2_5", "qwen3", "mistral", "gemma3"})
+  @ValueSource(
+      strings = {
+        "real",
+        "smollm2",
+        "llama3_2",
+        "qwen2_5",
+        "qwen3",
+        "mistral",
+        "gemma3_spaced",
+        "gemma3",
+        "granite"
+      })
   void idsAreThoseOfTheTokenizersFileAndTypedSpecialTokensStayText(String name) throws IOException {
     TransformerConfig model = model(name.equals("real") ? REAL : name, "");
     ChatFormat format = model.base().chatFormat();
@@ -254,7 +266,11 @@ class ChatOracleTest {
     "qwen3_thinking_2507,",
     "deepseek_r1_distill,",
     "mistral,",
+    "mistral_v3,",
+    "gemma3_spaced,",
     "gemma3,",
+    "smollm3,",
+    "granite,",
     "llama3_2,plain",
     "smollm2,chatml"
   })

@@ -55,7 +55,8 @@ class Int8TrainingTest {
   void onlyGradientsThroughFrozenBlocksAreRoundedAndLittleMemoryChangesNoBit() {
     for (String family : BackendCases.families()) {
       for (String tuning : List.of(LORA, FULL, "{kind: head-only}")) {
-        TransformerConfig model = cases.model(family, tuning, CLASSES);
+        TransformerConfig model =
+            cases.model(family, tuning, family.equals("granite") ? "" : CLASSES);
         float[] weights = TinyCheckpoints.shaken(model.layout(), 5);
         TokenBatch batch = batch(model, 35, 1, 7);
         try (FineTuningEngine exact =

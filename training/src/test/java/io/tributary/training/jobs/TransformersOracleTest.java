@@ -94,7 +94,7 @@ class TransformersOracleTest {
     add("lora", MASKED, "bert", "bert-untied", "distilbert");
     add("lora", CLASSES, "llama3", "qwen3-bare", "gpt2", "bert", "distilbert", "roberta");
     add("lora", TAGS, "gpt2", "distilbert");
-    add("full", "", "qwen2", "qwen3");
+    add("full", "", "qwen2", "qwen3", "gemma3", "mistral", "smollm3", "granite");
     add("full", MASKED, "roberta");
     add("full", CLASSES, "bert", "distilbert");
     add("lora", CLASSES, "camembert", "modernbert", "modernbert-bare", "modernbert-silu");
@@ -106,6 +106,22 @@ class TransformersOracleTest {
     add("lora", "", "llama3", "qwen2", "qwen3-tagger", "roberta-vocabulary");
     add("full", "", "qwen3");
     add("full", MASKED, "distilbert");
+    assertAllHold();
+  }
+
+  @Test
+  @Tag("release")
+  void soDoLlamasRelativesAlsoBeyondTheirWindows() throws Exception {
+    python("random_checkpoints.py", List.of(directory));
+    add("lora", "", "gemma3-v4", "mistral-v4");
+    add("lora", CLASSES, "gemma3", "mistral");
+    add("lora", TAGS, "smollm3");
+    add("lora, tokens: [1, 40]", "", "gemma3", "granite");
+    for (BackendKind kind : BackendKind.values()) {
+      backend = kind;
+      add("lora", "", "gemma3", "mistral", "smollm3", "granite");
+      add("full", "", "gemma3", "mistral", "smollm3", "granite");
+    }
     assertAllHold();
   }
 

@@ -12,13 +12,17 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.stream.Stream;
 
 /**
  * A tiny checkpoint of each family that the DL4J engine computes, with random weights under the
  * names of transformers. Decoders but GPT-2 are in bfloat16, and so is RoBERTa.
  */
 public final class FamilyCheckpoints {
-  public static final List<String> DECODERS = List.of("gpt2", "llama", "qwen2", "qwen3");
+  public static final List<String> RELATIVES =
+      List.of("gemma3_text", "mistral", "smollm3", "granite");
+  public static final List<String> DECODERS =
+      Stream.concat(Stream.of("gpt2", "llama", "qwen2", "qwen3"), RELATIVES.stream()).toList();
   public static final List<String> ENCODERS =
       List.of("bert", "distilbert", "roberta", "modernbert");
 
@@ -65,7 +69,8 @@ public final class FamilyCheckpoints {
   }
 
   private void llama(String family) {
-    int head = family.equals("qwen3") ? 8 : 4;
+    boolean gemma = family.equals("gemma3_text");
+    int head = gemma || family.equals("qwen3") ? 8 : 4;
     boolean biases = family.equals("qwen2");
     sizes();
     config.put("num_key_value_heads", 2);
@@ -73,6 +78,16 @@ public final class FamilyCheckpoints {
     config.put("rms_norm_eps", 1e-6);
     config.put("rope_theta", 500.0);
     config.put("tie_word_embeddings", biases);
+    config.putAll(
+        switch (family) {
+          case "gemma3_text" ->
+              Map.of("sliding_window", 5, "sliding_window_pattern", 2, "query_pre_attn_scalar", 90);
+          case "mistral" -> Map.of("sliding_window", 6);
+          case "smollm3" -> Map.of("no_rope_layer_interval", 2);
+          case "granite" ->
+              Map.of("embedding_multiplier", 3, "residual_multiplier", 0.4, "logits_scaling", 2);
+          default -> Map.of();
+        });
     shapes.put("model.embed_tokens.weight", List.of(VOCABULARY, WIDTH));
     shapes.put("model.norm.weight", List.of(WIDTH));
     if (!biases) {
@@ -89,7 +104,11 @@ public final class FamilyCheckpoints {
       linear(layer + "mlp.gate_proj", WIDTH, INNER, false);
       linear(layer + "mlp.up_proj", WIDTH, INNER, false);
       linear(layer + "mlp.down_proj", INNER, WIDTH, false);
-      if (family.equals("qwen3")) {
+      if (gemma) {
+        shapes.put(layer + "pre_feedforward_layernorm.weight", List.of(WIDTH));
+        shapes.put(layer + "post_feedforward_layernorm.weight", List.of(WIDTH));
+      }
+      if (gemma || family.equals("qwen3")) {
         shapes.put(layer + "self_attn.q_norm.weight", List.of(head));
         shapes.put(layer + "self_attn.k_norm.weight", List.of(head));
       }

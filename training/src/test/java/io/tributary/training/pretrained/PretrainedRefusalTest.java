@@ -58,7 +58,7 @@ class PretrainedRefusalTest {
       quoteCharacter = '~',
       value = {
         "\"hidden_act\":\"gelu\" | \"hidden_act\":\"relu\" | hidden_act is relu: supported are gelu",
-        "\"model_type\":\"bert\" | \"model_type\":\"t5\" | model_type is t5: supported are bert, camembert, dinov2, distilbert, gpt2",
+        "\"model_type\":\"bert\" | \"model_type\":\"t5\" | model_type is t5: supported are bert, camembert, dinov2, distilbert, gemma3_text, gpt2",
         "\"model_type\":\"bert\" | \"architectures\":[\"RobertaModel\"] | model_type is missing",
         "\"hidden_size\":8 | \"hidden_size\":\"8\" | hidden_size is 8: a whole number",
         "\"hidden_size\":8, |  | hidden_size is missing",

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.within;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tributary.common.base.Pretrained;
-import io.tributary.common.base.PyTorchEncoders;
+import io.tributary.common.base.PyTorchDescription;
 import io.tributary.common.base.TextWindows;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.head.LastLayer;
@@ -143,6 +143,11 @@ class TorchEngineTest {
     "qwen2, kind: bias-only, number",
     "qwen3, kind: full, text",
     "qwen3, kind: lora, tags",
+    "gemma3_text, kind: full, text",
+    "gemma3_text, tokens: [9], text",
+    "mistral, kind: lora, class",
+    "smollm3, kind: lora, text",
+    "granite, tokens: [9], text",
     "gpt2, kind: lora, class",
     "gpt2, kind: full, text",
     "bert, kind: full, labels",
@@ -254,19 +259,23 @@ class TorchEngineTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"modernbert", "camembert"})
-  void olderSitesGetTheDescriptionThatTransformersGivesOfANewerFamily(String type) {
-    for (HeadRules.Kind head :
-        List.of(
-            HeadRules.Kind.CLASSIFICATION,
-            HeadRules.Kind.TOKEN_CLASSIFICATION,
-            HeadRules.Kind.MASKED_LM)) {
+  @CsvSource({
+    "modernbert, CLASSIFICATION TOKEN_CLASSIFICATION MASKED_LM",
+    "camembert, CLASSIFICATION TOKEN_CLASSIFICATION MASKED_LM",
+    "gemma3_text, CLASSIFICATION CAUSAL_LM",
+    "mistral, CLASSIFICATION TOKEN_CLASSIFICATION CAUSAL_LM",
+    "smollm3, CAUSAL_LM",
+    "granite, CAUSAL_LM"
+  })
+  void olderSitesGetTheDescriptionThatTransformersGivesOfANewerFamily(String type, String heads) {
+    for (String name : heads.split(" ", -1)) {
+      HeadRules.Kind head = HeadRules.Kind.valueOf(name);
       List<String> classes = head.languageModel() ? null : List.of("O", "B-PER", "I-PER");
       TransformerConfig own =
           TorchImport.of(directory.resolve(type), type, null, classes, head).model();
       assertThat(own.base().architecture()).isNull();
       assertThat(
-              PyTorchEncoders.describe(
+              PyTorchDescription.describe(
                       new Pretrained(own, classes, null, false, Pretrained.Tokens.NONE))
                   .model())
           .isEqualTo(

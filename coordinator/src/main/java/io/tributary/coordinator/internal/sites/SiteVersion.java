@@ -2,7 +2,7 @@ package io.tributary.coordinator.internal.sites;
 
 import com.google.protobuf.ByteString;
 import io.tributary.common.analysis.AnalysisFormat;
-import io.tributary.common.base.PyTorchEncoders;
+import io.tributary.common.base.PyTorchDescription;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.head.NoisyVersion;
@@ -70,11 +70,15 @@ public record SiteVersion(List<String> capabilities) {
           new Need(
               Caller.ENCODERS,
               "ModernBERT and CamemBERT without PyTorch",
-              job -> PyTorchEncoders.isNative(job.model().base())),
+              job -> PyTorchDescription.isNativeEncoder(job.model().base())),
+          new Need(
+              Caller.DECODERS,
+              "Gemma 3, Mistral, SmolLM3 and Granite without PyTorch",
+              job -> PyTorchDescription.isNativeDecoder(job.model().base())),
           new Need(
               Caller.ENCODERS_2,
               "this ModernBERT without PyTorch",
-              job -> PyTorchEncoders.needsSecondVersion(job.model().base())),
+              job -> PyTorchDescription.needsSecondVersion(job.model().base())),
           new Need(Caller.MIN_PASSES, TunedDefaults::spreadsPasses),
           new Need(
               Caller.TABLES_2,

@@ -11,6 +11,7 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.BaseModel;
+import io.tributary.common.model.BaseVariant;
 import io.tributary.common.model.ChatFormat;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.Stack;
@@ -40,6 +41,23 @@ class SiteVersionTest {
         .taking(each -> !NewDefault.Release.D3DFAFFE.unknownToSites().contains(each))
         .resolve(() -> 2)
         .job();
+  }
+
+  @Test
+  void aSiteThatLacksTheNewerDecodersIsLeftOutOfTheirNativeJobs() {
+    JobSpec plain = job("");
+    BaseVariant.Decoder mistral =
+        new BaseVariant.Decoder("mistral", 8, null, null, null, null, null, null, null);
+    BaseModel base =
+        Kinds.with(
+            plain.model().base(), "variant", Kinds.with(BaseVariant.PLAIN, "decoder", mistral));
+    JobSpec job = Kinds.with(plain, "model", Kinds.with(plain.model(), "base", base));
+    SiteVersion older =
+        new SiteVersion(
+            Caller.CAPABILITIES.stream().filter(each -> !each.equals(Caller.DECODERS)).toList());
+    assertThat(older.objection(plain)).isEmpty();
+    assertThat(older.objection(job).orElseThrow()).contains("Mistral");
+    assertThat(new SiteVersion(Caller.CAPABILITIES).objection(job)).isEmpty();
   }
 
   @Test

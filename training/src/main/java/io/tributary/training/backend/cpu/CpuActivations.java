@@ -106,10 +106,14 @@ final class CpuActivations {
       Matrix output,
       @Nullable Matrix gradOutput,
       @Nullable Matrix gradInput) {
-    Gelu gelu = kind == Activation.GELU_TANH ? Gelu.BY_TANH : Gelu.BY_ERF;
+    Gelu gelu =
+        kind == Activation.GELU_TANH || kind == Activation.GEGLU_TANH ? Gelu.BY_TANH : Gelu.BY_ERF;
     int width = output.columns;
     Matrix arguments = input.columns(0, width);
-    Matrix ups = kind == Activation.GEGLU ? input.columns(width, width) : null;
+    Matrix ups =
+        kind == Activation.GEGLU || kind == Activation.GEGLU_TANH
+            ? input.columns(width, width)
+            : null;
     Matrix gradArguments = gradInput == null ? null : gradInput.columns(0, width);
     Matrix gradUps = gradInput == null || ups == null ? null : gradInput.columns(width, width);
     ComputeThreads.splitRows(
@@ -171,7 +175,7 @@ final class CpuActivations {
         case GELU_ERF, GELU_TANH ->
             (kind == Activation.GELU_TANH ? GeluTable.BY_TANH : GeluTable.BY_ERF)
                 .multiply(bySlope, x, new float[width], new float[width], y, width);
-        case SWIGLU, GEGLU -> throw new IllegalArgumentException("no head has a gate");
+        case SWIGLU, GEGLU, GEGLU_TANH -> throw new IllegalArgumentException("no head has a gate");
       }
       values.put(row, y);
     }

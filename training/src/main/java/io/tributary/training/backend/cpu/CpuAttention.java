@@ -2,6 +2,7 @@ package io.tributary.training.backend.cpu;
 
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.backend.AttentionOps;
+import io.tributary.training.backend.AttentionOptions;
 import io.tributary.training.backend.RotaryAngles;
 import io.tributary.training.backend.Sequence;
 import io.tributary.training.backend.Tensor;
@@ -27,6 +28,7 @@ final class CpuAttention implements AttentionOps {
   private final List<Sequence> sequences;
   private final int size;
   private final float scale;
+  private final int localRadius;
 
   CpuAttention(
       TransformerConfig config,
@@ -40,7 +42,9 @@ final class CpuAttention implements AttentionOps {
     this.angles = angles;
     this.sequences = sequences;
     this.size = config.headWidth();
-    this.scale = (float) (1 / Math.sqrt(size));
+    AttentionOptions options = new AttentionOptions(config);
+    this.scale = (float) options.scale();
+    this.localRadius = options.localRadius().orElse(0);
   }
 
   /** Some queries of one head of one sequence, and the keys that any of them sees. */
@@ -59,11 +63,8 @@ final class CpuAttention implements AttentionOps {
       this.head = head;
       this.first = first;
       int count = Math.min(TILE, sequence.tokens().length - first);
-      this.radius =
-          config.variant().attendsLocally(layer)
-              ? config.variant().modernBert().localRadius()
-              : keysAndValues.rows;
-      this.firstKey = Math.max(0, first - radius);
+      this.radius = config.variant().attendsLocally(layer) ? localRadius : keysAndValues.rows;
+      this.firstKey = Math.max(0, sequence.firstPosition() + first - radius);
       int end =
           config.causal()
               ? sequence.firstPosition() + first + count

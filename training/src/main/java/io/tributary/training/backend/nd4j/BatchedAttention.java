@@ -1,6 +1,7 @@
 package io.tributary.training.backend.nd4j;
 
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.training.backend.AttentionOptions;
 import io.tributary.training.backend.Transpose;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +50,7 @@ final class BatchedAttention {
     this.group = config.heads() / config.keyValueHeads();
     this.keyWidth = config.keyValueHeads() * config.headWidth();
     this.entriesAtOnce = Math.max(1, maxScores / group / queries.length / keys.length);
-    this.scale = 1 / Math.sqrt(config.headWidth());
+    this.scale = new AttentionOptions(config).scale();
   }
 
   /**
@@ -175,14 +176,14 @@ final class BatchedAttention {
       String name = "attention.scores";
       Nd4jTensor scores = buffers.take(name, count, (long) group * queries.length, keys.length);
       matmuls.attention(queries("queries"), keys("keys"), Transpose.SECOND, scale, scores);
+      Nd4jTensor byHead = buffers.take(name, (long) count * group, queries.length, keys.length);
       if (config.causal()) {
-        Nd4jTensor byHead = buffers.take(name, (long) count * group, queries.length, keys.length);
         ops.add(byHead, mask, byHead);
       } else {
         ops.add(scores, own(mask), scores);
       }
       if (localMask != null) {
-        ops.add(scores, localMask, scores);
+        ops.add(byHead, localMask, byHead);
       }
       Nd4jTensor weights = byRow("attention.weights");
       ops.softmax(byRow(name), weights);

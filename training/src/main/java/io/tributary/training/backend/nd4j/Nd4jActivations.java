@@ -30,8 +30,8 @@ final class Nd4jActivations {
         cumulative(kind, input, output);
         ops.multiply(output, input, output);
       }
-      case GEGLU -> {
-        forward(Activation.GELU_ERF, half(input, 0), output);
+      case GEGLU, GEGLU_TANH -> {
+        forward(ofGate(kind), half(input, 0), output);
         ops.multiply(output, half(input, 1), output);
       }
       case TANH -> ops.apply(Function.TANH, input, output);
@@ -52,10 +52,10 @@ final class Nd4jActivations {
         swigluBackward(x, output, gradOutput, gradInput, derivative);
         return;
       }
-      case GEGLU -> {
-        Nd4jTensor gradGelu = buffers.take("activation.term", output.shape());
+      case GEGLU, GEGLU_TANH -> {
+        Nd4jTensor gradGelu = half(gradInput, 0);
         ops.multiply(gradOutput, half(x, 1), gradGelu);
-        backward(Activation.GELU_ERF, half(x, 0), output, gradGelu, half(gradInput, 0));
+        backward(ofGate(kind), half(x, 0), output, gradGelu, gradGelu);
         ops.multiply(gradOutput, output, half(gradInput, 1));
         ops.multiply(output, half(x, 1), output);
         return;
@@ -78,6 +78,10 @@ final class Nd4jActivations {
       }
     }
     ops.multiply(gradOutput, derivative, gradInput);
+  }
+
+  private static Activation ofGate(Activation geglu) {
+    return geglu == Activation.GEGLU ? Activation.GELU_ERF : Activation.GELU_TANH;
   }
 
   /** SiLU's derivative is σ + SiLU · (1 − σ). */

@@ -2,9 +2,9 @@ package io.tributary.training.backend.nd4j;
 
 import static io.tributary.training.backend.nd4j.Nd4jTensor.array;
 
-import io.tributary.common.model.BaseVariant;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.backend.AttentionOps;
+import io.tributary.training.backend.AttentionOptions;
 import io.tributary.training.backend.KeyValueCache;
 import io.tributary.training.backend.RotaryAngles;
 import io.tributary.training.backend.Sequence;
@@ -32,7 +32,7 @@ final class Nd4jAttention implements AttentionOps {
   private final LargeMatmuls matmuls;
   private final @Nullable Nd4jRotary rotary;
   private final @Nullable Nd4jRotary localRotary;
-  private final @Nullable Nd4jTensor localMask;
+  private final List<Nd4jTensor> localMasks = new ArrayList<>(); // one for each batch, or none
   private final List<BatchedAttention> batches = new ArrayList<>();
 
   Nd4jAttention(
@@ -55,12 +55,10 @@ final class Nd4jAttention implements AttentionOps {
         config.rotaryWidth() == 0
             ? null
             : new Nd4jRotary(config, angles, false, sequences, buffers, transfers, ops);
-    BaseVariant.ModernBert modern = config.variant().modernBert();
     this.localRotary =
-        modern == null
-            ? null
+        new AttentionOptions(config).localRotaryBase().isEmpty()
+            ? rotary
             : new Nd4jRotary(config, angles, true, sequences, buffers, transfers, ops);
-    this.localMask = modern == null ? null : localMask(modern.localRadius());
     if (generates()) {
       sequences.forEach(sequence -> batches.add(withCache(sequence)));
     } else {
@@ -81,6 +79,7 @@ final class Nd4jAttention implements AttentionOps {
     PaddedRows rows = new PaddedRows("batch", lengths, length, transfers, ops);
     Nd4jTensor mask =
         config.causal() ? causalMask("batch", 0, length, length) : paddingMask(lengths, length);
+    addLocalMask("batch.local", 0, length, length);
     return new BatchedAttention(config, rows, rows, mask, maxScores, buffers, ops, matmuls);
   }
 
@@ -89,6 +88,7 @@ final class Nd4jAttention implements AttentionOps {
     int count = sequence.tokens().length;
     int seen = sequence.firstPosition() + count;
     int length = Nd4jBackend.paddedLength(seen);
+    addLocalMask(name + ".local", sequence.firstPosition(), count, length);
     return new BatchedAttention(
         config,
         new PaddedRows(name, new int[] {count}, count, transfers, ops),
@@ -100,13 +100,19 @@ final class Nd4jAttention implements AttentionOps {
         matmuls);
   }
 
-  /** (1, T, S), made on the device. Padding comes last, so no real query sees it. */
-  private Nd4jTensor causalMask(String name, int firstPosition, int queries, int keys) {
+  /** (T, S), made on the device: how far each key is ahead of each query. */
+  private Nd4jTensor distances(String name, int firstPosition, int queries, int keys) {
     Nd4jTensor mask = buffers.take(name + ".mask", queries, keys);
     ops.fill(0, mask);
     ops.add(mask, transfers.range(name + ".keys", 0, 1, keys), mask);
     ops.subtract(mask, transfers.range(name + ".queries", firstPosition, queries, 1), mask);
-    ops.relu(mask, mask); // how far a key is ahead of the query
+    return mask;
+  }
+
+  /** (1, T, S). Padding comes last, so no real query sees it. */
+  private Nd4jTensor causalMask(String name, int firstPosition, int queries, int keys) {
+    Nd4jTensor mask = distances(name, firstPosition, queries, keys);
+    ops.relu(mask, mask);
     ops.multiply(mask, MASKED, mask);
     return buffers.take(name + ".mask", 1, queries, keys);
   }
@@ -116,22 +122,22 @@ final class Nd4jAttention implements AttentionOps {
         sequences.stream().mapToInt(each -> each.tokens().length).max().orElseThrow());
   }
 
-  /** (1, T, T), made on the device. It hides the keys beyond a radius. */
-  private Nd4jTensor localMask(int radius) {
-    int length = paddedLength();
-    Nd4jTensor mask = buffers.take("local.mask", length, length);
-    ops.fill(0, mask);
-    ops.add(mask, transfers.range("local.keys", 0, 1, length), mask);
-    ops.subtract(mask, transfers.range("local.queries", 0, length, 1), mask);
+  /** Adds the mask (1, T, S) that hides the keys beyond the radius of local layers. */
+  private void addLocalMask(String name, int firstPosition, int queries, int keys) {
+    Integer radius = new AttentionOptions(config).localRadius().orElse(null);
+    if (radius == null) {
+      return;
+    }
+    Nd4jTensor mask = distances(name, firstPosition, queries, keys);
     ops.multiply(mask, mask, mask);
     ops.add(mask, -Math.pow(radius + 0.5, 2), mask);
     ops.relu(mask, mask);
-    ops.multiply(mask, MASKED / length / length, mask);
-    return buffers.take("local.mask", 1, length, length);
+    ops.multiply(mask, MASKED / keys / keys, mask);
+    localMasks.add(buffers.take(name + ".mask", 1, queries, keys));
   }
 
-  private @Nullable Nd4jTensor localMaskOf(int layer) {
-    return config.variant().attendsLocally(layer) ? localMask : null;
+  private @Nullable Nd4jTensor localMaskOf(int layer, int batch) {
+    return config.variant().attendsLocally(layer) ? localMasks.get(batch) : null;
   }
 
   /** (B · K, 1, S). */
@@ -154,7 +160,7 @@ final class Nd4jAttention implements AttentionOps {
   @Override
   public void forward(int layer, Tensor qkv, Tensor output) {
     if (!generates()) {
-      batches.get(0).forward(localMaskOf(layer), array(qkv), array(qkv), array(output));
+      batches.get(0).forward(localMaskOf(layer, 0), array(qkv), array(qkv), array(output));
       return;
     }
     int queryWidth = config.attentionWidth();
@@ -168,12 +174,15 @@ final class Nd4jAttention implements AttentionOps {
       batches
           .get(i)
           .forward(
-              null, array(own), array(seen), array(output.rows(sequence.firstRow(), own.rows())));
+              localMaskOf(layer, i),
+              array(own),
+              array(seen),
+              array(output.rows(sequence.firstRow(), own.rows())));
     }
   }
 
   @Override
   public void backward(int layer, Tensor qkv, Tensor gradOutput, Tensor gradQkv) {
-    batches.get(0).backward(localMaskOf(layer), array(qkv), array(gradOutput), array(gradQkv));
+    batches.get(0).backward(localMaskOf(layer, 0), array(qkv), array(gradOutput), array(gradQkv));
   }
 }

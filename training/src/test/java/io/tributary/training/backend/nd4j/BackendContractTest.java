@@ -114,6 +114,7 @@ class BackendContractTest {
             List.of(
                 cases.model("qwen3", LORA, ""),
                 cases.model("qwen2", FULL, ""),
+                cases.model("gemma3_text", LORA, ""),
                 cases.model("roberta", LORA, CLASSES),
                 cases.model("bert", FULL, ", objective: regression"))) {
           assertAgrees(

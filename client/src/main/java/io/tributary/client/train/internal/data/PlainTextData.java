@@ -12,6 +12,7 @@ import io.tributary.client.data.internal.texts.StoredTexts;
 import io.tributary.client.data.internal.texts.TokenRow;
 import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.base.PyTorchDescription;
 import io.tributary.common.base.TextWindows;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
@@ -74,7 +75,9 @@ final class PlainTextData extends TextData {
           Outlook.UNSUITED.cause(null));
     }
     int ids = texts.marks().vocabularySize();
-    if (ids > model.vocabularySize() && Architecture.of(model).isEmpty()) {
+    if (ids > model.vocabularySize()
+        && Architecture.of(model).isEmpty()
+        && !PyTorchDescription.isNativeDecoder(model.base())) {
       throw new TaskRefusedException(
           "model.vocabulary-size is %s but the job's tokenizer has %s ids: raise it"
               .formatted(model.vocabularySize(), ids));

@@ -15,6 +15,7 @@ import io.tributary.training.pretrained.internal.families.BertKind;
 import io.tributary.training.pretrained.internal.families.Families;
 import io.tributary.training.pretrained.internal.families.Gpt2Kind;
 import io.tributary.training.pretrained.internal.families.LlamaKind;
+import io.tributary.training.pretrained.internal.families.LlamaRelative;
 import io.tributary.training.pretrained.internal.families.ModelKind;
 import io.tributary.training.pretrained.internal.families.ModernBertKind;
 import io.tributary.training.pretrained.internal.families.PartList;
@@ -132,6 +133,9 @@ public final class CheckpointModel {
       throw UserErrorException.usage(
           "%s is %s, which has no head %s: choose another model"
               .formatted(base, Families.isEncoder(family) ? "an encoder" : "a decoder", head));
+    }
+    if (LlamaRelative.of(config).filter(type -> !type.hasHead(head)).isPresent()) {
+      throw config.refused("model_type", "a head %s on it is not supported".formatted(head));
     }
     return Malformed.checked(
         config.path(),

@@ -11,7 +11,11 @@ import java.util.stream.Stream;
 public final class Families {
 
   private static final Map<String, Family> FAMILIES =
-      Stream.of(Family.values()).collect(Collectors.toMap(Family::modelType, family -> family));
+      Stream.concat(
+              Stream.of(Family.values()).map(each -> Map.entry(each.modelType(), each)),
+              Stream.of(LlamaRelative.values())
+                  .map(each -> Map.entry(each.modelType(), Family.LLAMA)))
+          .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
 
   private Families() {}
 

@@ -17,18 +17,23 @@ import java.util.Map;
 /**
  * Llama (Touvron et al., 2023) and what is built like it: RMSNorm, rotary positions, keys and
  * values shared by groups of heads, SwiGLU, no biases. Qwen2 has biases on queries, keys and
- * values, and Qwen3 a norm on queries and keys. {@link LlamaTensors} says which tensor goes where.
+ * values, and Qwen3 a norm on queries and keys. {@link LlamaRelative} reads the options of further
+ * types. {@link LlamaTensors} says which tensor goes where.
  */
 public final class LlamaKind implements ModelKind {
   private final HuggingFaceConfig config;
   private final boolean tied;
+  private final int keyValueHeads;
   private final RotaryKeys rotary;
   private final BaseVariant variant;
 
   public LlamaKind(HuggingFaceConfig config) {
     this.config = config;
-    this.tied = config.flag("tie_word_embeddings", false);
-    config.choice("hidden_act", "silu", Map.of("silu", true));
+    this.tied = config.flag("tie_word_embeddings", LlamaRelative.tiesByDefault(config));
+    LlamaRelative relative = LlamaRelative.of(config).orElse(null);
+    boolean gemma = relative == LlamaRelative.GEMMA3_TEXT;
+    String activation = gemma ? "gelu_pytorch_tanh" : "silu";
+    config.choice(gemma ? "hidden_activation" : "hidden_act", activation, Map.of(activation, true));
     config.requireOff("attention_bias", "attention with biases on its output");
     config.requireOff("mlp_bias", "a feed-forward with biases in Llama");
     config.requireAbsent("quantization_config", "a quantized model");
@@ -36,26 +41,38 @@ public final class LlamaKind implements ModelKind {
       throw config.refused("token_classification_bias", "a tagger without a bias is not supported");
     }
     Checkpoint.Family family = Families.of(config);
-    requireFullAttention(config, family);
-    this.rotary = RotaryKeys.of(config);
+    if (!gemma && relative != LlamaRelative.MISTRAL) {
+      requireFullAttention(config);
+    }
+    double base = relative == null ? 10_000 : relative.rotaryBase;
+    this.rotary = gemma ? RotaryKeys.ofGemma(config, base) : RotaryKeys.of(config, base);
     int width = config.size("hidden_size");
     int heads = config.size("num_attention_heads");
+    String shared = "num_key_value_heads";
+    this.keyValueHeads =
+        relative == null || config.keys().has(shared)
+            ? config.size(shared, heads)
+            : relative.usualKeyValueHeads(heads);
     int headWidth =
-        config.size("head_dim", family == Checkpoint.Family.QWEN3 ? 128 : width / heads);
+        config.size(
+            "head_dim", gemma ? 256 : family == Checkpoint.Family.QWEN3 ? 128 : width / heads);
     this.variant =
         new BaseVariant(
             family == Checkpoint.Family.QWEN2,
-            family == Checkpoint.Family.QWEN3,
+            gemma || family == Checkpoint.Family.QWEN3,
             (long) headWidth * heads == width ? null : headWidth,
             rotary.bands(),
             null,
-            false);
+            false,
+            null,
+            null,
+            relative == null ? null : relative.read(config));
   }
 
   /** Qwen states a window that it does not use. */
-  private static void requireFullAttention(HuggingFaceConfig config, Checkpoint.Family family) {
+  private static void requireFullAttention(HuggingFaceConfig config) {
     config.requireOff("use_sliding_window", "a sliding window");
-    if (config.has("sliding_window") && family == Checkpoint.Family.LLAMA) {
+    if (config.has("sliding_window") && config.text("model_type").equals("llama")) {
       throw config.refused("sliding_window", "a sliding window in Llama is not supported");
     }
     if (config.has("layer_types")
@@ -86,13 +103,17 @@ public final class LlamaKind implements ModelKind {
         .heads(heads)
         .feedForwardWidth(config.size("intermediate_size"))
         .position(rotary.position())
-        .attention(attention(heads, config.size("num_key_value_heads", heads)))
+        .attention(attention(heads, keyValueHeads))
         .norm(
             new NormRules(
                 NormRules.Kind.RMS_NORM,
                 NormRules.Place.BEFORE,
                 config.number("rms_norm_eps", 1e-6)))
-        .feedForward(FeedForwardRules.of(FeedForwardRules.Kind.SWIGLU))
+        .feedForward(
+            FeedForwardRules.of(
+                variant.hasGemmaBlocks()
+                    ? FeedForwardRules.Kind.GEGLU
+                    : FeedForwardRules.Kind.SWIGLU))
         .head(
             ImportChoices.headOr(options, HeadRules.languageModel(HeadRules.Kind.CAUSAL_LM, tied)))
         .biases(false);

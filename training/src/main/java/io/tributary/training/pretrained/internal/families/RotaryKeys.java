@@ -28,11 +28,47 @@ record RotaryKeys(PositionRules position, RotaryBands bands) {
           PARTIAL);
 
   /** Where a file has both spellings, they rank as in transformers. */
-  static RotaryKeys of(HuggingFaceConfig config) {
+  static RotaryKeys of(HuggingFaceConfig config, double usualBase) {
     HuggingFaceConfig.Group older = config.group("rope_scaling");
     HuggingFaceConfig.Group newer = config.group("rope_parameters");
-    HuggingFaceConfig.Group rope = older.node().isEmpty() ? newer : older;
-    RotaryKeys keys = read(config, rope);
+    return checked(
+        config, older.node().isEmpty() ? newer : older, config.number("rope_theta", usualBase));
+  }
+
+  /** Those of Gemma 3's layers without a window. */
+  static RotaryKeys ofGemma(HuggingFaceConfig config, double usualBase) {
+    HuggingFaceConfig.Group older = config.group("rope_scaling");
+    if (older.node().isEmpty()) {
+      return checked(
+          config, ofLayers(config, "full_attention"), config.number("rope_theta", usualBase));
+    }
+    config.requireAbsent("rope_parameters", "stating rope_scaling too");
+    if (!older.node().has("rope_type")) { // in this family, transformers 5 ignores the key type
+      throw older.refused("rope_type", "Gemma 3 needs it");
+    }
+    return of(config, usualBase);
+  }
+
+  static double localBaseOfGemma(HuggingFaceConfig config) {
+    HuggingFaceConfig.Group rope = ofLayers(config, "sliding_attention");
+    RotaryKeys keys = checked(config, rope, config.number("rope_local_base_freq", 10_000));
+    if (keys.bands != null || keys.position.scaling() != PositionRules.Scaling.NONE) {
+      throw rope.refused("rope_type", "supported is default");
+    }
+    return keys.position.base();
+  }
+
+  private static HuggingFaceConfig.Group ofLayers(HuggingFaceConfig config, String type) {
+    JsonNode all = config.group("rope_parameters").node();
+    if (!all.valueStream().allMatch(JsonNode::isObject)) {
+      throw config.refused("rope_parameters", "a group for each type of layer is needed");
+    }
+    return new HuggingFaceConfig.Group(config, "rope_parameters." + type, all.path(type));
+  }
+
+  private static RotaryKeys checked(
+      HuggingFaceConfig config, HuggingFaceConfig.Group rope, double outerBase) {
+    RotaryKeys keys = read(config, rope, rope.number("rope_theta", outerBase));
     if (rope.number(PARTIAL, config.number(PARTIAL, 1)) != 1) {
       String why = "heads turned in part are not supported";
       throw rope.node().has(PARTIAL) ? rope.refused(PARTIAL, why) : config.refused(PARTIAL, why);
@@ -45,8 +81,8 @@ record RotaryKeys(PositionRules position, RotaryBands bands) {
     return keys;
   }
 
-  private static RotaryKeys read(HuggingFaceConfig config, HuggingFaceConfig.Group rope) {
-    double base = rope.number("rope_theta", config.number("rope_theta", 10_000));
+  private static RotaryKeys read(
+      HuggingFaceConfig config, HuggingFaceConfig.Group rope, double base) {
     double original =
         config.number(ORIGINAL, rope.number(ORIGINAL, config.size("max_position_embeddings")));
     PositionRules plain = PositionRules.rotary(base, PositionRules.Scaling.NONE, null);

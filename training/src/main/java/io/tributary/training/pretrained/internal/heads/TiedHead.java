@@ -2,6 +2,7 @@ package io.tributary.training.pretrained.internal.heads;
 
 import io.tributary.training.pretrained.Checkpoint;
 import io.tributary.training.pretrained.internal.families.Families;
+import io.tributary.training.pretrained.internal.families.LlamaRelative;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import io.tributary.training.pretrained.internal.formats.TensorFile;
 import java.util.Arrays;
@@ -19,7 +20,7 @@ public final class TiedHead {
   public static void settle(HuggingFaceConfig config, TensorFile file, Checkpoint.Family family) {
     boolean gpt2 = family == Checkpoint.Family.GPT2;
     String head = HeadNames.of(family).vocabulary() + ".weight";
-    if (!config.flag(KEY, gpt2 || Families.isEncoder(family))
+    if (!config.flag(KEY, gpt2 || Families.isEncoder(family) || LlamaRelative.tiesByDefault(config))
         || !file.tensors().containsKey(head)) {
       return;
     }

@@ -3,7 +3,9 @@ package io.tributary.common.base;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.model.Architecture;
 import io.tributary.common.model.Architecture.Role;
+import io.tributary.common.model.AttentionRules;
 import io.tributary.common.model.BaseModel;
+import io.tributary.common.model.BaseVariant;
 import io.tributary.common.model.FeedForwardRules;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.NormRules;
@@ -16,25 +18,31 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes ModernBERT and CamemBERT for the PyTorch engine. The sites, begun jobs and weights of
- * releases up to f0be87fc know them only so.
+ * Describes a native family for the PyTorch engine. The sites, begun jobs and weights of releases
+ * up to f0be87fc know ModernBERT and CamemBERT only so, and those up to e80562da Gemma 3, Mistral,
+ * SmolLM3 and Granite.
  */
 @NullMarked
-public final class PyTorchEncoders {
+public final class PyTorchDescription {
   private final TransformerConfig model;
   private final int width;
   private final List<Architecture.Tensor> tensors = new ArrayList<>();
 
-  private PyTorchEncoders(TransformerConfig model) {
+  private PyTorchDescription(TransformerConfig model) {
     this.model = model;
     this.width = model.width();
   }
 
-  /** Whether it is one of the two, as the built-in engine describes them. */
-  public static boolean isNative(@Nullable BaseModel base) {
+  /** Whether it is one of the two encoders, as the built-in engine describes them. */
+  public static boolean isNativeEncoder(@Nullable BaseModel base) {
     return base != null
         && base.variant() != null
         && (base.variant().camembert() != null || base.variant().modernBert() != null);
+  }
+
+  /** The same for the four decoders. */
+  public static boolean isNativeDecoder(@Nullable BaseModel base) {
+    return base != null && base.variant() != null && base.variant().decoder() != null;
   }
 
   /** Whether it is a ModernBERT that release 0.3.0 still gave to PyTorch. */
@@ -47,29 +55,31 @@ public final class PyTorchEncoders {
 
   /** Returns any other checkpoint as it is. */
   public static Pretrained describe(Pretrained read) {
-    return isNative(read.model().base())
-        ? Kinds.with(read, "model", new PyTorchEncoders(read.model()).described())
+    return isNativeEncoder(read.model().base()) || isNativeDecoder(read.model().base())
+        ? Kinds.with(read, "model", new PyTorchDescription(read.model()).described())
         : read;
   }
 
   private TransformerConfig described() {
     boolean modern = model.variant().modernBert() != null;
-    boolean masked = model.head().languageModel();
-    String output = modern ? listModernBert() : listCamembert();
+    BaseVariant.Decoder decoder = model.variant().decoder();
+    boolean language = model.head().languageModel();
+    String output = decoder != null ? listDecoder() : modern ? listModernBert() : listCamembert();
     BaseModel base = model.base();
     Architecture architecture =
         new Architecture(
-            modern ? "modernbert" : "camembert",
+            decoder != null ? decoder.type() : modern ? "modernbert" : "camembert",
             model.contextLength(),
             output,
             Architecture.grouped(tensors));
     return model
         .edit()
         .position(PositionRules.LEARNED)
+        .attention(AttentionRules.MULTI_HEAD)
         .norm(NormRules.LAYER_NORM)
         .feedForward(FeedForwardRules.GELU)
         .biases(true)
-        .head(masked ? HeadRules.languageModel(model.head().kind(), false) : model.head())
+        .head(language ? HeadRules.languageModel(model.head().kind(), false) : model.head())
         .tuning(TuningRules.lora(8, 16, TuningRules.BLOCK_LAYERS.toArray(String[]::new)))
         .base(
             new BaseModel(
@@ -78,7 +88,7 @@ public final class PyTorchEncoders {
                 base.digest(),
                 base.bytes(),
                 false,
-                base.classifier() && !masked,
+                base.classifier() && !language,
                 null,
                 base.chatFormat(),
                 architecture))
@@ -154,6 +164,44 @@ public final class PyTorchEncoders {
       norm(at + "output.LayerNorm", Role.OTHER);
     }
     return output;
+  }
+
+  private String listDecoder() {
+    boolean gemma = model.variant().hasGemmaBlocks();
+    int keyWidth = model.keyValueHeads() * model.headWidth();
+    add("model.embed_tokens.weight", Role.EMBEDDING, model.vocabularySize(), width);
+    for (int layer = 0; layer < model.layers(); layer++) {
+      String at = "model.layers." + layer + ".";
+      linear(at + "self_attn.q_proj", Role.ATTENTION_INPUT, model.attentionWidth(), width);
+      linear(at + "self_attn.k_proj", Role.ATTENTION_INPUT, keyWidth, width);
+      linear(at + "self_attn.v_proj", Role.ATTENTION_INPUT, keyWidth, width);
+      linear(at + "self_attn.o_proj", Role.ATTENTION_OUTPUT, width, model.attentionWidth());
+      if (gemma) {
+        add(at + "self_attn.q_norm.weight", Role.OTHER, model.headWidth());
+        add(at + "self_attn.k_norm.weight", Role.OTHER, model.headWidth());
+      }
+      linear(at + "mlp.gate_proj", Role.FEEDFORWARD_INPUT, model.feedForwardWidth(), width);
+      linear(at + "mlp.up_proj", Role.FEEDFORWARD_INPUT, model.feedForwardWidth(), width);
+      linear(at + "mlp.down_proj", Role.FEEDFORWARD_OUTPUT, width, model.feedForwardWidth());
+      norm(at + "input_layernorm", Role.OTHER);
+      norm(at + "post_attention_layernorm", Role.OTHER);
+      if (gemma) {
+        norm(at + "pre_feedforward_layernorm", Role.OTHER);
+        norm(at + "post_feedforward_layernorm", Role.OTHER);
+      }
+    }
+    norm("model.norm", Role.OTHER);
+    if (model.head().languageModel()) {
+      if (!model.head().tied()) {
+        linear("lm_head", Role.HEAD, model.vocabularySize(), width);
+      }
+      return "lm_head";
+    } else if (model.head().perToken()) {
+      return classifier("score");
+    }
+    Role role = model.base().classifier() ? Role.CLASSIFIER : Role.NEW;
+    linear("score", role, model.head().classes(), width);
+    return "score";
   }
 
   private String classifier(String name) {
