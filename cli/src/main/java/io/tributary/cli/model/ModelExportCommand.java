@@ -78,7 +78,7 @@ final class ModelExportCommand extends Verb {
       names = "--format",
       required = true,
       description =
-          "tributary (a folder to deploy, also of a Hugging Face directory or name), peft (the LoRA adapter of a job with model.from), safetensors (a whole Hugging Face model, or your own network's tensors), gguf (Llama, Qwen), dl4j (LSTM, or with --network), onnx"
+          "tributary (a folder to deploy, also of a Hugging Face directory or name), peft (the LoRA adapter of a job with model.from), safetensors (a whole Hugging Face model, or your own network's tensors), gguf (Llama and its relatives), dl4j (LSTM, or with --network), onnx"
               + " (tables, and images from scratch) or xgboost (boosted trees).")
   private Format format;
 

@@ -164,7 +164,7 @@ public final class ModelExport {
       throw UserErrorException.usage(
           "a model of model.from is not exported as "
               + format.name().toLowerCase(Locale.ROOT)
-              + ": take safetensors or peft, or gguf for Llama and Qwen");
+              + ": take safetensors or peft, or gguf for Llama and its relatives");
     }
     return new ModelExport(
         name, config, new TunedDirectory(config, classes, type, format == Format.PEFT));

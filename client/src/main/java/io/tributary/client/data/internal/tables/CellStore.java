@@ -1,8 +1,8 @@
 package io.tributary.client.data.internal.tables;
 
 import io.tributary.client.data.internal.files.DataErrors;
-import io.tributary.common.spill.TemporaryFile;
 import io.tributary.common.runtime.JavaOptions;
+import io.tributary.common.spill.TemporaryFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
