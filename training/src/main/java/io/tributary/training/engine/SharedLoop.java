@@ -1,21 +1,29 @@
 package io.tributary.training.engine;
 
+import io.tributary.common.runtime.Daemons;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
 
 /**
- * The parts of a loop, taken by its caller and by threads of the common pool. Those wait a moment
- * for the next loop: a generated token has hundreds, each about as short as waking a thread. The
- * caller takes every part that nobody has begun, so a busy core delays little.
+ * The parts of a loop, taken by its caller and by assisting threads. Those wait a moment for the
+ * next loop: a generated token has hundreds, each about as short as waking a thread. The caller
+ * takes every part that nobody has begun, so a busy core delays little.
  */
 final class SharedLoop {
   private static final long PATIENCE_NANOS = 100_000;
   private static final Queue<SharedLoop> OPEN = new ConcurrentLinkedQueue<>();
   private static final AtomicInteger IDLE = new AtomicInteger();
+
+  /** The common pool belongs to the host, and erases its threads' buffers after every task. */
+  private static final Executor ASSISTANTS = assistants();
+
   private final int parts;
   private final IntConsumer work;
   private final AtomicInteger begun = new AtomicInteger();
@@ -35,7 +43,7 @@ final class SharedLoop {
     OPEN.add(loop);
     for (int missing = parts - 1 - IDLE.get(); missing > 0; missing--) {
       IDLE.incrementAndGet();
-      ForkJoinPool.commonPool().execute(SharedLoop::assist);
+      ASSISTANTS.execute(SharedLoop::assist);
     }
     loop.takeParts();
     long since = System.nanoTime();
@@ -48,6 +56,20 @@ final class SharedLoop {
     } else if (loop.failure instanceof Error e) {
       throw e;
     }
+  }
+
+  private static Executor assistants() {
+    int count = Math.max(1, Runtime.getRuntime().availableProcessors() - 1);
+    ThreadPoolExecutor pool =
+        new ThreadPoolExecutor(
+            count,
+            count,
+            1,
+            TimeUnit.MINUTES,
+            new LinkedBlockingQueue<>(),
+            Daemons.named("compute"));
+    pool.allowCoreThreadTimeOut(true);
+    return pool;
   }
 
   private static void assist() {
