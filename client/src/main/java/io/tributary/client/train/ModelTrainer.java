@@ -25,6 +25,7 @@ import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.program.Trait;
 import io.tributary.common.spill.WorkScope;
+import io.tributary.common.tensor.Layout;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.training.Evaluation;
 import io.tributary.training.TrainingDivergedException;
@@ -413,6 +414,18 @@ public final class ModelTrainer implements LocalTrainer {
     return rows(job).readyFor(job.local()).training();
   }
 
+  /** Fine-tuning returns a vector of its own. Reusing that spares a copy of the model. */
+  private static float[] delta(JobSpec job, float[] start, float[] trained) {
+    Layout layout = job.modelConfig().layout();
+    if (job.model().base() == null || layout.trainableCount() < trained.length) {
+      return layout.trainableDelta(start, trained);
+    }
+    for (int i = 0; i < trained.length; i++) {
+      trained[i] -= start[i];
+    }
+    return trained;
+  }
+
   @Override
   public LocalUpdate train(TrainingTask task, TaskControl control) {
     JobSpec job = task.job();
@@ -442,9 +455,7 @@ public final class ModelTrainer implements LocalTrainer {
                   control::checkNotCancelled);
       metrics.put(JobSpec.TRAINING_METRICS.get(0), result.meanLoss());
       return new LocalUpdate(
-          job.modelConfig().layout().trainableDelta(task.weights(), result.parameters()),
-          result.examples(),
-          metrics);
+          delta(job, task.weights(), result.parameters()), result.examples(), metrics);
     } catch (TrainingDivergedException e) {
       throw new TaskRefusedException("training diverged: " + e.getMessage(), e);
     } catch (UserErrorException e) {

@@ -159,7 +159,7 @@ public final class StepComparison {
                                 .toString()))
                     .toString(),
                 "TRIBUTARY_LIMITS",
-                "-XX:+UseSerialGC -Xms32m -XX:MaxRAMPercentage=75",
+                "-XX:+UseSerialGC -Xms32m -XX:MaxRAMPercentage=75 -XX:MaxNewSize=48m -XX:MinHeapFreeRatio=10",
                 "TRIBUTARY_MEMORY",
                 "0"));
     builder.environment().remove("TRIBUTARY_THREADS");
