@@ -3,6 +3,7 @@ package io.tributary.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tributary.client.AgentOptions;
 import io.tributary.simulation.run.RunListener;
 import io.tributary.simulation.run.ScenarioRun;
 import java.io.IOException;
@@ -72,5 +73,18 @@ class SmallDependencyTest {
     DataKind.TEXTS.write(new Workspace(directory));
     assertThatThrownBy(() -> small.apply(directory.resolve("tiny"), "Hello"))
         .hasMessageEndingWith("depend on tributary-client");
+  }
+
+  @Test
+  void aSiteNamesTheDependencyToo() throws ReflectiveOperationException {
+    var standard =
+        small
+            .getClass()
+            .getClassLoader()
+            .loadClass(AgentOptions.class.getName())
+            .getMethod("standard");
+    assertThatThrownBy(() -> standard.invoke(null))
+        .cause()
+        .hasMessageStartingWith("a site needs the dependency tributary-client");
   }
 }

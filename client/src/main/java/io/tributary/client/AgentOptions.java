@@ -6,6 +6,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.receipts.CertifiedVerifier;
 import io.tributary.common.receipts.StatementVerifier;
 import io.tributary.common.store.CrashPoint;
+import io.tributary.common.system.HostLibraries;
 import io.tributary.common.wire.WireLimits;
 import java.security.cert.X509Certificate;
 import java.time.Clock;
@@ -95,6 +96,7 @@ public record AgentOptions(
 
   /** In service for ever, with the given trainers. */
   public static AgentOptions with(TrainerFactory trainers) {
+    HostLibraries.requireForSite();
     return new AgentOptions(
         false,
         trainers,

@@ -41,17 +41,17 @@ public final class HostLibraries {
           "com.google.protobuf.RuntimeVersion",
           "PATCH");
 
+  private static final String JACKSON_BOM = "com.fasterxml.jackson:jackson-bom";
   private static final Need JACKSON =
+      new Need(JACKSON_BOM, "2.19.0", "com.fasterxml.jackson.databind.JsonNode", "valueStream");
+  private static final Need ANNOTATIONS =
       new Need(
-          "com.fasterxml.jackson.core:jackson-databind",
-          "2.19.0",
-          "com.fasterxml.jackson.databind.JsonNode",
-          "valueStream");
+          JACKSON_BOM, "2.19.0", "com.fasterxml.jackson.annotation.JsonProperty", "isRequired");
   private static final Need YAML =
       new Need("org.yaml:snakeyaml", "2.4", "org.yaml.snakeyaml.LoaderOptions", "setTagInspector");
   private static final Need NETTY =
       new Need(
-          "io.netty:netty-handler",
+          "io.netty:netty-bom",
           "4.1.121.Final",
           "io.netty.handler.ssl.OpenSslContextOption",
           "GROUPS");
@@ -62,15 +62,19 @@ public final class HostLibraries {
   private HostLibraries() {}
 
   public static void requireForPredictor() {
-    require(JACKSON, YAML);
+    require(JACKSON, ANNOTATIONS, YAML);
   }
 
   public static void requireForSite() {
-    require(JACKSON, YAML, NETTY, PROTOBUF);
+    if (HostLibraries.class.getResource("/io/tributary/certs/CertificateAuthority.class") == null) {
+      throw UserErrorException.failed(
+          "a site needs the dependency tributary-client, in place of tributary-predict");
+    }
+    require(JACKSON, ANNOTATIONS, YAML, NETTY, PROTOBUF);
   }
 
   public static void requireForCoordinator() {
-    require(JACKSON, YAML, NETTY, PROTOBUF, SQLITE);
+    require(JACKSON, ANNOTATIONS, YAML, NETTY, PROTOBUF, SQLITE);
   }
 
   private static void require(Need... needs) {
@@ -81,12 +85,13 @@ public final class HostLibraries {
         Stream.of(needs)
             .filter(need -> !need.isMet())
             .map(need -> need.artefact() + " " + need.oldest())
+            .distinct()
             .collect(Collectors.joining(", "));
     if (!lacking.isEmpty()) {
       throw UserErrorException.failed(
           "a library on the class path is too old for Tributary, or missing: declare at least "
               + lacking
-              + " in your build. `mvn dependency:tree` or `gradle dependencies` shows what it has now");
+              + " in your build. Spring Boot has such versions from 3.5 on. `mvn dependency:tree` or `gradle dependencies` shows what it has now");
     }
   }
 }

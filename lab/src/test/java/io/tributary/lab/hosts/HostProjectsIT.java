@@ -235,7 +235,7 @@ class HostProjectsIT {
         "");
     assertThat(machine.sh("cd old; ! " + JAVA + HOST + MODEL))
         .containsOnlyOnce(
-            "declare at least io.netty:netty-handler 4.1.121.Final, com.google.protobuf:protobuf-java 4.34.2 in your build");
+            "declare at least io.netty:netty-bom 4.1.121.Final, com.google.protobuf:protobuf-java 4.34.2 in your build");
     assertThat(machine.directory().resolve("old/home")).doesNotExist();
   }
 
