@@ -228,6 +228,9 @@ model.head.predicted-tokens:
 model.head.window:
   model: {from: google-bert/bert-base-uncased, head: {window: 128}}
   data: {classes: [ham, spam]}
+model.head.prefix:
+  model: {from: google-bert/bert-base-uncased, head: {prefix: "query: "}}
+  data: {classes: [ham, spam]}
 model.head.prior:
   model: {from: google-bert/bert-base-uncased, head: {prior: [0.9, 0.1]}}
   data: {classes: [ham, spam]}

@@ -66,6 +66,7 @@ class JobFieldsTest {
           "objective",
           "data.classes",
           "model.head.pooling",
+          "model.head.prefix",
           "model.head.window",
           "model.tuning.alpha",
           "local.final-learning-rate",

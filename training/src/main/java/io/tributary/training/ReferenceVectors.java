@@ -9,6 +9,7 @@ import io.tributary.common.model.VisionRules;
 import io.tributary.common.privacy.NoisySum;
 import io.tributary.training.engine.BatchImage;
 import io.tributary.training.engine.TokenBatch;
+import io.tributary.training.examples.TextInput;
 import io.tributary.training.frozen.HeadVectors;
 import io.tributary.training.pretrained.BaseTokenizers;
 import java.util.List;
@@ -64,7 +65,10 @@ final class ReferenceVectors {
           BaseTokenizers.with(
               config.base(),
               tokenizer ->
-                  Stream.of(tokenizer.prefix(), tokenizer.encode(text), tokenizer.suffix())
+                  Stream.of(
+                          TextInput.opening(tokenizer, config),
+                          tokenizer.encode(text),
+                          tokenizer.suffix())
                       .flatMapToInt(IntStream::of)
                       .limit(one.length())
                       .toArray());

@@ -11,6 +11,7 @@ import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TuningRules;
+import io.tributary.common.store.Json;
 import io.tributary.common.store.NewTarget;
 import io.tributary.common.time.Durations;
 import io.tributary.common.usage.Require;
@@ -186,10 +187,14 @@ final class ModelExportCommand extends Verb {
                   : "warning: the adapter was trained on a 4-bit base but is merged into the base as it is stored, so the answers differ somewhat: --format peft keeps them");
     }
     if (description.model() != null && description.model().head().window() != null) {
+      String prefix = description.model().head().prefix();
       err()
           .printf(
-              "warning: this model reads a text in windows of %d tokens. A plain pipeline of transformers does not, so it may answer longer texts differently: use the code in %s%n",
-              TextWindows.length(description.model()), out.resolve("README.md"));
+              "warning: this model reads a text in windows of %d tokens%s. A plain pipeline of transformers does not, so it may answer %s differently: use the code in %s%n",
+              TextWindows.length(description.model()),
+              prefix == null ? "" : ", each with " + Json.of(prefix) + " in front",
+              prefix == null ? "longer texts" : "any text",
+              out.resolve("README.md"));
     }
     if (format == Format.PEFT) {
       noteMissingBase(description.config().base());

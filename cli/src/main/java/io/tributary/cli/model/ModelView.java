@@ -13,6 +13,7 @@ import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
 import io.tributary.common.model.VisionRules;
+import io.tributary.common.store.Json;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
 import java.io.PrintWriter;
@@ -57,7 +58,8 @@ public record ModelView(
       long bytesPerUpdate,
       @JsonInclude(JsonInclude.Include.NON_NULL) BaseModel base,
       @JsonInclude(JsonInclude.Include.NON_NULL) TuningRules.Quantization quantization,
-      @JsonInclude(JsonInclude.Include.NON_NULL) Integer window) {}
+      @JsonInclude(JsonInclude.Include.NON_NULL) Integer window,
+      @JsonInclude(JsonInclude.Include.NON_NULL) String prefix) {}
 
   /** A tensor; where it is trainable, updates carry it. */
   public record Tensor(String name, List<Integer> shape, int parameters, boolean trainable) {}
@@ -90,7 +92,8 @@ public record ModelView(
             text instanceof TransformerConfig transformer
                 ? transformer.tuning().quantization()
                 : null,
-            text == null || text.head().window() == null ? null : TextWindows.length(text)),
+            text == null || text.head().window() == null ? null : TextWindows.length(text),
+            text == null ? null : text.head().prefix()),
         layout.tensors().stream().map(ModelView::tensor).toList(),
         description.table());
   }
@@ -144,6 +147,9 @@ public record ModelView(
       fact(out, "context length", "%,d tokens", summary.contextLength());
       if (summary.window() != null) {
         fact(out, "long texts", "are read whole, in windows of %,d tokens", summary.window());
+      }
+      if (summary.prefix() != null) {
+        fact(out, "prefix", "%s begins each window", Json.of(summary.prefix()));
       }
       fact(out, "vocabulary", "%,d tokens", summary.vocabularySize());
       fact(out, "tokenizer", "%s", summary.tokenizer());

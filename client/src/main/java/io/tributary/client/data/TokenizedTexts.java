@@ -7,10 +7,14 @@ import io.tributary.client.data.internal.texts.TextEncoder;
 import io.tributary.client.data.internal.texts.TextRange;
 import io.tributary.client.data.internal.texts.TokenRow;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.BaseFiles;
+import io.tributary.common.model.TextModelConfig;
 import io.tributary.training.examples.LabelledTexts;
 import io.tributary.training.examples.SingleTexts;
+import io.tributary.training.examples.TextInput;
 import io.tributary.training.examples.TextTokens;
 import io.tributary.training.examples.TokenMarks;
+import io.tributary.training.pretrained.BaseTokenizers;
 import io.tributary.training.tokens.TextTokenizer;
 import java.util.List;
 import java.util.Map;
@@ -37,8 +41,14 @@ public final class TokenizedTexts {
 
   /**
    * The same texts, each with the tokenizer's begin token if the job has {@code data.begin-token}.
+   * Their marks include its {@code model.head.prefix}.
    */
   public TokenizedTexts forJob(JobSpec job) {
+    TextModelConfig model = job.model().textConfig();
+    if (model.head().prefix() != null && BaseFiles.find(model.base()).isPresent()) {
+      int[] opening = BaseTokenizers.with(model.base(), words -> TextInput.opening(words, model));
+      return new TokenizedTexts(tokens, marks.withPrefix(opening));
+    }
     if (job.data().beginToken() == null || marks.prefix().length == 0) {
       return this;
     }

@@ -31,6 +31,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntSupplier;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -74,6 +75,7 @@ public final class FineTuningDefaults {
     PRIVATE_ANSWERS(Release.E80562DA, Sites.ALL),
     NOISY_HEAD_2(Release.E80562DA, Sites.NEWER),
     NATIVE_DECODERS(Release.E80562DA, Sites.NEWER),
+    TEXT_PREFIX(Release.E80562DA, Sites.NEWER),
     /** The planner applies this and the next one, if no site is lost by them. */
     SITE_VALUES(Release.E80562DA, Sites.ALL),
     POOLED_CELLS(Release.E80562DA, Sites.ALL);
@@ -139,6 +141,10 @@ public final class FineTuningDefaults {
 
   private static final String USUAL = "default of fine-tuning";
   private static final String BALANCED = "default of a language model's balanced rounds";
+
+  /** Only their cards ask for a prefix, so we know these models by name. */
+  private static final Pattern E5 =
+      Pattern.compile("(?i)intfloat/(multilingual-)?e5-(small|base|large)(-v2)?");
 
   private final StatedJob stated;
   private final ObjectNode job;
@@ -302,6 +308,23 @@ public final class FineTuningDefaults {
             : TextWindows.usual(
                 model.head(), embedsSentences && !stated.startsFromWeights(), context),
         "default: a longer text is read whole, in windows");
+  }
+
+  /** A model that was trained with a prefix keeps it, even if that leaves older sites out. */
+  void fillPrefix() {
+    if (model.head().perToken() || is("model.head.pairs", "true")) {
+      return;
+    }
+    String key = "model.head.prefix";
+    String inherited = Objects.requireNonNullElse(stated.start(), model).head().prefix();
+    if (inherited != null) {
+      fill(key, inherited, "as in the model that the job starts from");
+    } else if (stated.takes(NewDefault.TEXT_PREFIX)
+        && !stated.startsFromWeights()
+        && has("model.head.window")
+        && E5.matcher(model.base().name()).matches()) {
+      fill(key, "query: ", "default for e5, which was trained with it");
+    }
   }
 
   private Optional<Integer> inheritedWindow() {

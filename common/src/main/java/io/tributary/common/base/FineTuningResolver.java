@@ -102,13 +102,15 @@ final class FineTuningResolver {
       defaults.fillUnderNoisyHead();
     }
     defaults.fillModel(checkpoint.tokens());
-    addModel(TextWindows.with(model, null), pooling);
+    addModel(TextWindows.with(TextWindows.withPrefix(model, null), null), pooling);
     Integer window = asked.statedHead.window();
     if (window == null) {
       defaults.fillWindow(checkpoint.embedsSentences());
     } else if (window > 0) {
       addWindow(window);
     }
+    fill("model.head.prefix", asked.statedHead.prefix(), "stated");
+    defaults.fillPrefix();
     defaults.fillRounds(sites);
     defaults.fillTraining(solvesHead, checkpoint.classes());
     defaults.fillLast(JobKeys.job(job, stated.source()), checkpoint);

@@ -80,7 +80,7 @@ final class TaskKeys {
   }
 
   /** What a job may say of its head. The rest follows from the model and the classes. */
-  record StatedHead(HeadRules.Pooling pooling, List<Double> prior, Integer window) {
+  record StatedHead(HeadRules.Pooling pooling, List<Double> prior, Integer window, String prefix) {
     StatedHead {
       if (window != null && window != 0 && window < TextWindows.MIN_STATED) {
         throw new IllegalArgumentException(
@@ -92,7 +92,7 @@ final class TaskKeys {
 
   static StatedHead statedHead(ObjectNode job, String source) {
     if (!job.get("model").hasNonNull("head")) {
-      return new StatedHead(null, null, null);
+      return new StatedHead(null, null, null, null);
     }
     ObjectNode keys = job.objectNode();
     keys.putObject("model").set("head", job.at("/model/head"));

@@ -20,6 +20,9 @@ public final class TextWindows {
    */
   public static final String EXPORT_KEY = "tributary_text_span";
 
+  /** The same for {@link HeadRules#prefix}, named so that releases without it refuse the export. */
+  public static final String PREFIX_EXPORT_KEY = "tributary_window_prefix";
+
   /** A shorter window would hold little but the special tokens. */
   static final int MIN_STATED = 16;
 
@@ -54,6 +57,10 @@ public final class TextWindows {
     return Math.min(
         context,
         head.perToken() ? OF_TAGGER : newOnSentenceEncoder ? OF_SENTENCE_ENCODER : context);
+  }
+
+  public static TransformerConfig withPrefix(TransformerConfig model, @Nullable String prefix) {
+    return model.edit().head(Kinds.with(model.head(), "prefix", prefix)).build();
   }
 
   public static TransformerConfig with(TransformerConfig model, @Nullable Integer window) {

@@ -22,6 +22,7 @@ import java.util.List;
  *     ones
  * @param window a text with more tokens than this, or than the context, is read in several windows.
  *     With null, a classifier cuts it off
+ * @param prefix a text that a classifier reads in each window, after the opening special token
  */
 public record HeadRules(
     Kind kind,
@@ -33,7 +34,8 @@ public record HeadRules(
     Double mean,
     Double deviation,
     List<Double> prior,
-    Integer window) {
+    Integer window,
+    String prefix) {
   /** The next token, by the token embedding. */
   public static final HeadRules CAUSAL_LM = builder().build();
 
@@ -41,6 +43,7 @@ public record HeadRules(
   public static final int MAX_CLASSES = 10_000;
 
   private static final int MAX_PREDICTED_TOKENS = 8;
+  private static final int MAX_PREFIX_CHARS = 500;
 
   /** What is answered. */
   public enum Kind {
@@ -125,6 +128,19 @@ public record HeadRules(
     } else if (window != null) {
       Checks.range("model.head.window", window, 1, TransformerConfig.MAX_SIZE);
     }
+    prefix = prefix == null || prefix.isBlank() ? null : prefix;
+    if (kind.languageModel() || kind == Kind.TOKEN_CLASSIFICATION || pairs != null) {
+      Checks.absent(
+          "model.head.prefix",
+          prefix,
+          "classification, multi-label and regression of single texts");
+    } else if (prefix != null) {
+      Checks.range("the length of model.head.prefix", prefix.length(), 1, MAX_PREFIX_CHARS);
+      if (window == null) {
+        throw new IllegalArgumentException(
+            "model.head.prefix needs a pretrained model of texts with a model.head.window: state one, or prefix: \"\" for no prefix");
+      }
+    }
     if (kind != Kind.REGRESSION) {
       Checks.absent(
           "the scaling of data.label", mean != null ? mean : deviation, "objective: regression");
@@ -154,6 +170,22 @@ public record HeadRules(
     return prior == null
         ? new Initializer.Zeros()
         : new Initializer.Values(prior.stream().map(StrictMath::log).toList());
+  }
+
+  /** A head without a prefix. */
+  public HeadRules(
+      Kind kind,
+      Boolean tied,
+      Pooling pooling,
+      Integer classes,
+      Integer predictedTokens,
+      Boolean pairs,
+      Double mean,
+      Double deviation,
+      List<Double> prior,
+      Integer window) {
+    this(
+        kind, tied, pooling, classes, predictedTokens, pairs, mean, deviation, prior, window, null);
   }
 
   /** A head without a window. */
@@ -290,6 +322,7 @@ public record HeadRules(
     private Double deviation;
     private List<Double> prior;
     private Integer window;
+    private String prefix;
 
     private Builder() {}
 
@@ -343,10 +376,25 @@ public record HeadRules(
       return this;
     }
 
+    public Builder prefix(String prefix) {
+      this.prefix = prefix;
+      return this;
+    }
+
     /** Makes the record, with the checks of its constructor. */
     public HeadRules build() {
       return new HeadRules(
-          kind, tied, pooling, classes, predictedTokens, pairs, mean, deviation, prior, window);
+          kind,
+          tied,
+          pooling,
+          classes,
+          predictedTokens,
+          pairs,
+          mean,
+          deviation,
+          prior,
+          window,
+          prefix);
     }
   }
 }

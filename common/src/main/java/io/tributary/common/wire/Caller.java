@@ -130,6 +130,9 @@ public record Caller(
   /** The same for {@code model.head.window}. */
   public static final String WINDOWS = "windows/1";
 
+  /** The same for {@code model.head.prefix}. */
+  public static final String PREFIXES = "prefixes/1";
+
   /** The same for a table with knots or unseen values, or whose linear model is solved. */
   public static final String TABLES_2 = "tables/2";
 
@@ -167,6 +170,7 @@ public record Caller(
           ENCODERS_2,
           DECODERS,
           WINDOWS,
+          PREFIXES,
           TABLES_2,
           TABLES_3,
           WHOLE_VALIDATION,

@@ -30,10 +30,31 @@ public final class TextInput {
     this.truncated = textTokens > room;
   }
 
+  /**
+   * Returns the tokens that begin each window: the special ones, then {@code model.head.prefix}.
+   */
+  public static int[] opening(TextTokenizer tokenizer, TextModelConfig model) {
+    String prefix = model.head().prefix();
+    // Bytes only stand in until the base model has come, and would overstate the prefix's length.
+    if (prefix == null || tokenizer.digest().equals(TextModelConfig.BYTES)) {
+      return tokenizer.prefix();
+    }
+    // SentencePiece gives the text's first word its own space, so a trailing one would be doubled.
+    int[] words = tokenizer.encode(prefix.stripTrailing());
+    int room = TextWindows.length(model) - tokenizer.prefix().length - tokenizer.suffix().length;
+    if (words.length >= room) {
+      throw new IllegalArgumentException(
+          "model.head.prefix has %d tokens but a window has room for %d, with the text: shorten it, or raise model.head.window"
+              .formatted(words.length, room));
+    }
+    return IntStream.concat(IntStream.of(tokenizer.prefix()), IntStream.of(words)).toArray();
+  }
+
   /** Makes the inputs of one model. Several threads may use it if they may use its tokenizer. */
   public static final class Encoder {
     private final TextTokenizer tokenizer;
     private final List<PairPart> template; // null for single texts
+    private final int[] opening;
     private final int room;
     private final boolean whole;
 
@@ -43,24 +64,29 @@ public final class TextInput {
      * @throws IllegalArgumentException if the special tokens leave no room
      */
     public Encoder(TextTokenizer tokenizer, int contextLength, boolean pairs) {
-      this(tokenizer, contextLength, pairs, false);
+      this(tokenizer, tokenizer.prefix(), contextLength, pairs, false);
     }
 
     /** Reads texts as this model does. */
     public Encoder(TextTokenizer tokenizer, TextModelConfig model, boolean pairs) {
       this(
           tokenizer,
+          opening(tokenizer, model),
           pairs ? model.contextLength() : TextWindows.length(model),
           pairs,
           TextWindows.arePooled(model));
+      if (pairs) {
+        Checks.absent("model.head.prefix", model.head().prefix(), "single texts");
+      }
     }
 
-    private Encoder(TextTokenizer tokenizer, int contextLength, boolean pairs, boolean whole) {
+    private Encoder(
+        TextTokenizer tokenizer, int[] opening, int contextLength, boolean pairs, boolean whole) {
+      this.opening = opening;
       this.whole = whole;
       this.tokenizer = tokenizer;
       this.template = pairs ? tokenizer.pairTemplate() : null;
-      int special =
-          pairs ? template.size() - 2 : tokenizer.prefix().length + tokenizer.suffix().length;
+      int special = pairs ? template.size() - 2 : opening.length + tokenizer.suffix().length;
       Checks.atLeast("model.context-length", contextLength, special + (pairs ? 2 : 1));
       this.room = contextLength - special;
     }
@@ -73,13 +99,13 @@ public final class TextInput {
     TextInput single(int[] text) {
       int kept = whole ? text.length : Math.min(room, text.length);
       return new TextInput(
-          Stream.of(tokenizer.prefix(), Arrays.copyOf(text, kept), tokenizer.suffix())
+          Stream.of(opening, Arrays.copyOf(text, kept), tokenizer.suffix())
               .flatMapToInt(IntStream::of)
               .toArray(),
           null,
           text.length,
           kept,
-          whole ? tokenizer.prefix().length : -1);
+          whole ? opening.length : -1);
     }
 
     /** Two texts, of which the longer is cut first, as by transformers' {@code longest_first}. */

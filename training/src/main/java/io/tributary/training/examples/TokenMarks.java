@@ -78,6 +78,12 @@ public record TokenMarks(
         tokenizer.suffix());
   }
 
+  /** Returns the same marks with other tokens before a text. */
+  public TokenMarks withPrefix(int[] other) {
+    return new TokenMarks(
+        vocabularySize, mask, begin, end, firstSentinel, sentinels, sentinelStep, other, suffix);
+  }
+
   private static int sentinelIn(TextTokenizer tokenizer, int span) {
     int[] ids = tokenizer.encode("<extra_id_" + span + ">");
     return ids.length == 1 && ids[0] != tokenizer.special().unknown() ? ids[0] : SpecialTokens.NONE;

@@ -3,10 +3,12 @@ package io.tributary.training.export;
 import io.tributary.common.base.TextWindows;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.store.Json;
 import io.tributary.common.tags.ThresholdCounts;
 import io.tributary.training.pretrained.internal.heads.ConstrainedTags;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /** The lines of a model card that give our answers, where transformers alone would give others. */
 @NullMarked
@@ -23,7 +25,7 @@ final class CardAnswers {
                     + (ConstrainedTags.suit(model)
                         ? "# Tributary takes the likeliest tags in which every entity begins with B-. A pipeline tags each word alone.\n"
                         : "")
-                : logits(TextWindows.length(model));
+                : logits(TextWindows.length(model), model.head().prefix());
     return windows + (model.head().kind() == HeadRules.Kind.MULTI_LABEL ? labels(threshold) : "");
   }
 
@@ -46,7 +48,16 @@ final class CardAnswers {
         .formatted(window, window / 4);
   }
 
-  private static String logits(int window) {
+  private static String logits(int window, @Nullable String prefix) {
+    String addPrefix =
+        prefix == null
+            ? ""
+            : """
+            prefix = tokenizer.encode(%s, add_special_tokens=False)  # begins each window
+            ids[start:start] = prefix
+            start, window = start + len(prefix), window - len(prefix)
+        """
+                .formatted(Json.of(prefix.stripTrailing()));
     return """
 
         import torch
@@ -58,11 +69,11 @@ final class CardAnswers {
             encoded = tokenizer(text, return_special_tokens_mask=True, verbose=False)
             ids, special = encoded.input_ids, encoded.special_tokens_mask
             start, length = (special + [0]).index(0), special.count(0)
-            count = max(0, length - 1) // (window - special.count(1)) + 1
+        %s    count = max(0, length - 1) // (window - special.count(1)) + 1
             cuts = [start + i * length // count for i in range(count + 1)]
             windows = [ids[:start] + ids[a:b] + ids[start + length:] for a, b in zip(cuts, cuts[1:])]
             return sum(model(input_ids=torch.tensor([each], device=model.device)).logits[0] for each in windows) / count
         """
-        .formatted(window);
+        .formatted(window, addPrefix);
   }
 }

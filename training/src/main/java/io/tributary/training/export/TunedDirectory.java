@@ -188,12 +188,16 @@ record TunedDirectory(
 
   /** Adds what Tributary needs to give the same answers with the export. */
   void addOwnKeys(ObjectNode model) {
-    model.remove(List.of(TextWindows.EXPORT_KEY, ConstrainedTags.EXPORT_KEY));
+    model.remove(
+        List.of(TextWindows.EXPORT_KEY, TextWindows.PREFIX_EXPORT_KEY, ConstrainedTags.EXPORT_KEY));
     if (ConstrainedTags.suit(config)) {
       model.put(ConstrainedTags.EXPORT_KEY, true);
     }
     if (config.head().window() != null) {
       model.put(TextWindows.EXPORT_KEY, TextWindows.length(config));
+    }
+    if (config.head().prefix() != null) {
+      model.put(TextWindows.PREFIX_EXPORT_KEY, config.head().prefix());
     }
   }
 

@@ -117,14 +117,22 @@ public record BaseImport(TransformerConfig model, List<String> classes) {
     }
   }
 
-  /** Returns the model with the window that its trained head had, if it is an export of ours. */
+  /**
+   * Returns the model with the window and the prefix of its training, if it is an export of ours.
+   */
   public TransformerConfig withExportedWindow() {
-    if (!TextWindows.suit(model) || !model.base().classifier()) {
+    if (!TextWindows.suit(model)) {
       return model;
     }
     HuggingFaceConfig config =
         SourceFiles.packedIn(BaseFiles.locate(model.base())).json(SourceFiles.CONFIG);
-    return config.has(TextWindows.EXPORT_KEY)
+    // The encoder has learned with the prefix, so a new head gets it too.
+    if (config.has(TextWindows.PREFIX_EXPORT_KEY) && !model.head().perToken()) {
+      return TextWindows.withPrefix(
+          TextWindows.with(model, config.size(TextWindows.EXPORT_KEY)),
+          config.text(TextWindows.PREFIX_EXPORT_KEY));
+    }
+    return model.base().classifier() && config.has(TextWindows.EXPORT_KEY)
         ? TextWindows.with(model, config.size(TextWindows.EXPORT_KEY))
         : model;
   }

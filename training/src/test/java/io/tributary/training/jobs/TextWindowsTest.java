@@ -20,11 +20,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class TextWindowsTest {
   private static final String CLASSES = "classes: [a, b]";
+  private static final String E5 = "intfloat/e5-small-v2";
   @TempDir static Path directory;
 
   @BeforeAll
   static void writeCheckpoints() throws IOException {
     FamilyCheckpoints.write("modernbert", 2, directory.resolve("modern"));
+    FamilyCheckpoints.write("bert", 1, directory.resolve(E5));
     Path pooling =
         FamilyCheckpoints.write("bert", 1, directory.resolve("sentences")).resolve("1_Pooling");
     Files.writeString(
@@ -52,6 +54,45 @@ class TextWindowsTest {
     assertThat(window("sentences, head: {window: 20}", CLASSES)).isEqualTo(20);
     assertThat(window("sentences, head: {window: 0}", CLASSES)).isNull();
     assertThat(window("sentences", CLASSES + ", pairs: true")).isNull();
+  }
+
+  private static String prefix(StatedJob stated) {
+    return stated.resolve(() -> 2).job().model().head().prefix();
+  }
+
+  @Test
+  void onlyANewClassifierOnE5GetsAPrefixByDefault() throws IOException {
+    assertThat(prefix(stated(E5, CLASSES))).isEqualTo("query: ");
+    assertThat(prefix(stated("sentences", CLASSES))).isNull();
+    assertThat(prefix(stated(E5 + ", head: {prefix: ''}", CLASSES))).isNull();
+    assertThat(prefix(stated(E5 + ", head: {window: 0}", CLASSES))).isNull();
+    assertThat(prefix(stated(E5, CLASSES + ", pairs: true"))).isNull();
+    assertThat(prefix(stated(E5, "entities: [PER]"))).isNull();
+  }
+
+  @Test
+  void aDefaultPrefixFallsBackButAnInheritedOneDoesNot() throws IOException {
+    Submission first =
+        StatedJobs.submission(
+            stated(E5, CLASSES), () -> 2, any -> Optional.empty(), Optional.empty());
+    assertThat(first.fallbacks()).isNotEmpty().allMatch(job -> job.model().head().prefix() == null);
+    StatedJob next = stated(E5 + ", initial-weights: " + "a".repeat(64), CLASSES);
+    assertThat(prefix(next.startingFrom(first.fallbacks().get(0).modelConfig()))).isNull();
+    Submission second =
+        StatedJobs.submission(
+            next, () -> 2, any -> Optional.of(first.job().modelConfig()), Optional.empty());
+    assertThat(second.job().model().head().prefix()).isEqualTo("query: ");
+    assertThat(second.fallbacks()).noneMatch(job -> job.model().head().prefix() == null);
+  }
+
+  @Test
+  void aPrefixThatCannotServeIsRefused() {
+    for (String data : List.of("entities: [PER]", CLASSES + ", pairs: true")) {
+      assertThatThrownBy(() -> window("modern, head: {prefix: a}", data))
+          .hasMessageContainingAll("model.head.prefix", "single texts");
+    }
+    assertThatThrownBy(() -> window("modern, head: {prefix: a, window: 0}", CLASSES))
+        .hasMessageContainingAll("model.head.prefix", "model.head.window");
   }
 
   @Test

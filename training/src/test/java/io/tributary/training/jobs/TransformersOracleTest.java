@@ -30,6 +30,7 @@ class TransformersOracleTest {
 
   @TempDir Path directory;
   private final List<Path> cases = new ArrayList<>();
+  private String prefix = "";
   private BackendKind backend = BackendKind.CPU; // of the cases that are added next
 
   @BeforeEach
@@ -125,11 +126,21 @@ class TransformersOracleTest {
     assertAllHold();
   }
 
+  @Test
+  @Tag("release")
+  void theCardsCodePutsThePrefixIntoEachWindow() throws Exception {
+    python("random_checkpoints.py", List.of(directory));
+    prefix = "a \"query\": ";
+    add("lora", CLASSES, "bert", "camembert", "gpt2");
+    assertAllHold();
+  }
+
   private void add(String tuning, String keys, String... models) throws IOException {
     for (String model : models) {
       String yaml =
-          "{name: a, rounds: 1, model: {from: '%s', context-length: 320, tuning: {kind: %s}}%s}"
-              .formatted(model.contains("/") ? model : directory.resolve(model), tuning, keys);
+          "{name: a, rounds: 1, model: {from: '%s', context-length: 320, head: {prefix: '%s'}, tuning: {kind: %s}}%s}"
+              .formatted(
+                  model.contains("/") ? model : directory.resolve(model), prefix, tuning, keys);
       Path out = directory.resolve(cases.size() + "-" + model.replace('/', '-'));
       new OracleCase(JobFiles.fromYaml(yaml, directory, model), backend).write(out);
       cases.add(out);

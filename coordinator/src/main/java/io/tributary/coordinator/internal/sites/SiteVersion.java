@@ -128,7 +128,11 @@ public record SiteVersion(List<String> capabilities) {
           new Need(
               Caller.WINDOWS,
               "model.head.window",
-              job -> job.model().head() != null && job.model().head().window() != null));
+              job -> job.model().head() != null && job.model().head().window() != null),
+          new Need(
+              Caller.PREFIXES,
+              "model.head.prefix",
+              job -> job.model().head() != null && job.model().head().prefix() != null));
 
   /** Why the site is left out of a job. */
   public Optional<String> objection(JobSpec job) {

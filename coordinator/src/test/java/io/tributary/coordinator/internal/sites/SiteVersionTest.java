@@ -61,6 +61,29 @@ class SiteVersionTest {
   }
 
   @Test
+  void aSiteThatKnowsNoPrefixIsLeftOutOfAJobWithOne() {
+    BaseModel base = job("").model().base();
+    TransformerConfig model =
+        TransformerConfig.preset("bert-minilm")
+            .edit()
+            .base(base)
+            .head(HeadRules.classification(2, HeadRules.Pooling.MEAN))
+            .build();
+    JobSpec job =
+        StatedJob.parse(
+                "{name: a, model: {from: a, head: {prefix: b}}}".getBytes(StandardCharsets.UTF_8),
+                "the job")
+            .on(new Pretrained(model, List.of("x", "y"), null, false, Pretrained.Tokens.NONE))
+            .resolve(() -> 2)
+            .job();
+    SiteVersion older =
+        new SiteVersion(
+            Caller.CAPABILITIES.stream().filter(each -> !each.equals(Caller.PREFIXES)).toList());
+    assertThat(older.objection(job).orElseThrow()).contains("model.head.prefix");
+    assertThat(new SiteVersion(Caller.CAPABILITIES).objection(job)).isEmpty();
+  }
+
+  @Test
   void aStudyChangesNothingThatASiteOfAnyReleaseGets() {
     String yaml =
         "{name: a, rounds: 1, model: {preset: gpt-tiny}, round: {cohort: 1}, local: {learning-rate: 0.01, batch-size: 1, steps: 1}%s}";

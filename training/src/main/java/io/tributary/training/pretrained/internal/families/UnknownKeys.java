@@ -1,6 +1,7 @@
 package io.tributary.training.pretrained.internal.families;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.tributary.common.base.TextWindows;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -37,6 +38,7 @@ public final class UnknownKeys {
     for (Map.Entry<String, JsonNode> each : config.keys().properties()) {
       String key = each.getKey();
       if (!config.wasRead(key)
+          && !key.equals(TextWindows.PREFIX_EXPORT_KEY)
           && isOn(each.getValue())
           && COMPUTES.matcher(key).find()
           && !HARMLESS.matcher(key).matches()) {
