@@ -55,6 +55,7 @@ class PythonIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"test_server_functions", "test_corrections"})
+  @Tag("release")
   void thePackageRunsNewAndPublishedAlgorithms(String tests) throws Exception {
     python(PACKAGE, "torch, pandas").warmUnittest(tests);
   }

@@ -83,6 +83,7 @@ class KilledStateIT {
   }
 
   @Test
+  @Tag("release")
   void anAlgorithmWithStateEndsWithTheSameBitsAtEverySite() throws Exception {
     String lines = "algorithm: {name: scaffold, sites: 3};update: {encoding: int8}";
     endsWithTheSameBitsAtEverySite(jobWith(2 * killsOfEachAlgorithm() + 2, "", lines));

@@ -246,6 +246,7 @@ class NextMonthTest extends Consortium {
   }
 
   @Test
+  @Tag("release")
   void adaptersTrainWithoutAnAbsentLabel() throws IOException {
     firstMonth("objective: multi-label");
     List<Stage> stages = new ArrayList<>();
@@ -261,6 +262,7 @@ class NextMonthTest extends Consortium {
   }
 
   @Test
+  @Tag("release")
   void aPrivateMonthTrainsAdaptersUnderOffsetsThatNeverReachTheModel() throws IOException {
     firstMonth("");
     begin(
@@ -284,6 +286,7 @@ class NextMonthTest extends Consortium {
   }
 
   @Test
+  @Tag("release")
   void aPrivateHeadForLabelsAnswersBelowOneHalf() throws IOException {
     firstMonth("objective: multi-label, privacy: {protect: record, epsilon: 8, delta: 0.00001}");
     assertThat(
