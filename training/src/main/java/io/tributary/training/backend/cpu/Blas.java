@@ -48,7 +48,7 @@ enum Blas {
   KERNELS {
     @Override
     void multiply(Term term, boolean accumulate, Matrix c) {
-      RowwiseMatmuls.onThisThread(term, accumulate, c);
+      KernelMatmul.multiply(term, accumulate, c);
     }
   },
 
@@ -62,7 +62,19 @@ enum Blas {
         OneDnn.sgemm(term.rows(row, count), accumulate, c.rows(row, count));
       }
     }
+  },
+
+  /** No row's result depends on the other rows, or on its place among them. */
+  ONE_DNN_BY_FIXED_ROWS {
+    @Override
+    void multiply(Term term, boolean accumulate, Matrix c) {
+      FIXED_ROWS.multiply(term, accumulate, c);
+    }
   };
+
+  /** A method reference would load oneDNN's classes, which a build may have left out. */
+  private static final FixedRows FIXED_ROWS =
+      new FixedRows((term, accumulate, c) -> OneDnn.sgemm(term, accumulate, c));
 
   abstract void multiply(Term term, boolean accumulate, Matrix c);
 }

@@ -32,8 +32,8 @@ final class BlasMatmuls implements Matmuls {
     terms.get(0).split(c, (row, column, part) -> sum(terms, start, c, row, column, part));
   }
 
-  private void sum(
-      List<Term> terms, @Nullable Matrix start, Matrix c, int row, int column, Matrix part) {
+  /** Computes the part of a {@link #layer} that begins at this row and column, on this thread. */
+  void sum(List<Term> terms, @Nullable Matrix start, Matrix c, int row, int column, Matrix part) {
     for (int left = column, end = column + part.columns; left < end; ) {
       int width = Math.min(end - left, Tiles.EDGE - left % Tiles.EDGE);
       Matrix block = part.columns(left - column, width);

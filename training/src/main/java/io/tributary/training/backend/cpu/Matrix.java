@@ -106,6 +106,12 @@ final class Matrix implements Tensor {
     return stride == columns;
   }
 
+  /** Whether each row of this native matrix begins at a line of the cache. */
+  boolean hasAlignedRows() {
+    return stride % LINE == 0
+        && (values.pointer(0).address() + (long) offset * Float.BYTES) % (LINE * Float.BYTES) == 0;
+  }
+
   boolean isBfloat16() {
     return values instanceof Storage.Bfloats;
   }

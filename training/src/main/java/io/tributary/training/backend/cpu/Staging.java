@@ -27,8 +27,11 @@ final class Staging {
 
   /** Valid until this thread's next call; its values are undefined. */
   Matrix take(int rows, int columns) {
+    return take(rows, columns, dense ? columns : Matrix.stride(columns));
+  }
+
+  Matrix take(int rows, int columns, int stride) {
     Matrix known = memory.get();
-    int stride = dense ? columns : Matrix.stride(columns);
     if (known == null || known.columns < rows * stride) {
       Matrix larger = Matrix.allocate(1, rows * stride, bfloat16);
       memory.set(larger);
