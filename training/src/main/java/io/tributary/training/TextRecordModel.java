@@ -23,8 +23,10 @@ import io.tributary.training.torch.TorchEngine;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
@@ -35,6 +37,7 @@ import org.slf4j.LoggerFactory;
 /** A model of texts on one record at a time. */
 final class TextRecordModel implements RecordModel {
   private static final Logger LOG = LoggerFactory.getLogger(TextRecordModel.class);
+  private static final int SHORT_TRIAL_TOKENS = 8;
 
   private final TextModelConfig config;
   private final LanguageModelEngine model;
@@ -48,6 +51,9 @@ final class TextRecordModel implements RecordModel {
 
   private final Optional<HeadVectors> cached; // of a noisy head
   private double lastAccuracy = Double.NaN;
+
+  /** For training and for evaluation: whether the engine still has the longest text's memory. */
+  private final Set<Boolean> provided = new HashSet<>();
 
   TextRecordModel(
       TextModelConfig config,
@@ -229,13 +235,19 @@ final class TextRecordModel implements RecordModel {
       return;
     }
     try {
-      TokenBatch longest = longest();
+      TokenBatch invented =
+          invented(provided.contains(trains) ? SHORT_TRIAL_TOKENS : Integer.MAX_VALUE);
       if (trains) {
-        double unusedLoss = model.lossAndGradient(parameters, longest, gradient);
+        double unusedLoss = model.lossAndGradient(parameters, invented, gradient);
       } else if (config.head().languageModel()) {
-        new AnswerEvaluator(config, 1).add(model, parameters, longest);
+        new AnswerEvaluator(config, 1).add(model, parameters, invented);
       } else {
-        float[] unusedLogits = model.logits(parameters, longest);
+        float[] unusedLogits = model.logits(parameters, invented);
+      }
+      if (model instanceof FineTuningEngine tuned
+          && tuned.keepsItsMemory()
+          && VisionRules.of(config).isEmpty()) {
+        provided.add(trains);
       }
     } catch (RuntimeException | OutOfMemoryError e) {
       if (e.getCause() instanceof GpuFullException) {
@@ -250,11 +262,11 @@ final class TextRecordModel implements RecordModel {
     }
   }
 
-  /** Every token is there and is a target. They are random, so that no cache answers for them. */
-  private TokenBatch longest() {
+  /** Every token is a target. They are random, so that no cache answers for them. */
+  private TokenBatch invented(int maxTokens) {
     TokenBatch one = TokenBatch.of(config, 1);
     RandomGenerator random = new SplittableRandom();
-    for (int position = 0; position < one.length(); position++) {
+    for (int position = 0; position < Math.min(maxTokens, one.length()); position++) {
       one.setInput(0, position, random.nextInt(config.vocabularySize()));
       if (one.hasSource()) {
         one.setSource(0, position, random.nextInt(config.vocabularySize()));
