@@ -42,9 +42,9 @@ public final class KeyValueCache {
     return layers[layer].rows(0, end);
   }
 
-  /** Becomes a copy of another text's. */
-  public void assign(KeyValueCache other) {
-    length = other.length;
+  /** Becomes a copy of another text's first positions. */
+  public void assign(KeyValueCache other, int positions) {
+    length = positions;
     for (int layer = 0; length > 0 && layer < layers.length; layer++) {
       append(layer, 0, other.layers[layer].rows(0, length));
     }

@@ -16,6 +16,7 @@ import io.tributary.training.pretrained.Checkpoint;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -23,6 +24,9 @@ import java.util.stream.Stream;
  * are in memory once.
  */
 public final class FineTunedDecoder implements DecodingEngine {
+  /** Fewer common tokens save less than the first text's own pass costs. */
+  private static final int WORTH_SHARING = 8;
+
   private final TransformerConfig config;
   private final boolean cached;
   private final ContextWindows windows;
@@ -109,7 +113,28 @@ public final class FineTunedDecoder implements DecodingEngine {
   public float[] prefill(int[][] prompts) {
     windows.start(prompts);
     past.forEach(keys -> keys.length = 0);
-    return advance();
+    int[] shared = IntStream.range(0, past.size()).map(this::sharedWithFirst).toArray();
+    if (cached && IntStream.of(shared).skip(1).anyMatch(count -> count >= WORTH_SHARING)) {
+      advance(1);
+      GpuMemory.run(
+          config,
+          () -> {
+            for (int s = 1; s < shared.length; s++) {
+              past.get(s).assign(past.get(0), shared[s]);
+            }
+          });
+    }
+    return advance(past.size());
+  }
+
+  /** Tokens such as a system prompt. A text's last one is always computed, for its logits. */
+  private int sharedWithFirst(int sequence) {
+    int max = Math.min(windows.length(0), windows.length(sequence) - 1);
+    int count = 0;
+    while (count < max && windows.token(0, count) == windows.token(sequence, count)) {
+      count++;
+    }
+    return count;
   }
 
   @Override
@@ -120,15 +145,16 @@ public final class FineTunedDecoder implements DecodingEngine {
         past.get(s).length = 0;
       }
     }
-    return advance();
+    return advance(past.size());
   }
 
-  private float[] advance() {
+  /** Computes the new tokens of the first so many texts. */
+  private float[] advance(int texts) {
     space.requireOpen();
     return GpuMemory.explained(
         config,
         () -> {
-          for (List<Sequence> next = pending(); !next.isEmpty(); next = pending()) {
+          for (List<Sequence> next = pending(texts); !next.isEmpty(); next = pending(texts)) {
             advance(next);
           }
           return logits;
@@ -146,12 +172,12 @@ public final class FineTunedDecoder implements DecodingEngine {
   }
 
   /** A micro-batch of the tokens whose keys are not kept yet. */
-  private List<Sequence> pending() {
+  private List<Sequence> pending(int texts) {
     List<Sequence> next = new ArrayList<>();
     int rows = 0;
-    for (int s = 0; s < past.size() && next.size() < space.sizes.logitRows(); s++) {
+    for (int s = 0; s < texts && next.size() < space.sizes.logitRows(); s++) {
       int held = past.get(s).length;
-      int count = Math.min(windows.length(s) - held, space.sizes.microBatchRows() - rows);
+      int count = Math.min(windows.length(s) - held, space.sizes.forwardRows() - rows);
       if (count > 0) {
         next.add(
             new Sequence(
@@ -176,7 +202,8 @@ public final class FineTunedDecoder implements DecodingEngine {
         config,
         () -> {
           for (int s = 0; s < parents.length; s++) {
-            past.get(s).assign(old.get(parents[s]));
+            KeyValueCache parent = old.get(parents[s]);
+            past.get(s).assign(parent, parent.length);
           }
         });
   }

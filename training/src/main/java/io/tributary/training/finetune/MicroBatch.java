@@ -14,6 +14,7 @@ final class MicroBatch {
   final List<Sequence> sequences = new ArrayList<>();
   private final StepSizes sizes;
   private final boolean shares;
+  private final int maxRows;
   private int rows;
   private int shared;
   private int longest;
@@ -25,16 +26,26 @@ final class MicroBatch {
    *     system prompt, is computed once; for causal models
    */
   MicroBatch(StepSizes sizes, boolean shares) {
+    this(sizes, shares, sizes.microBatchRows());
+  }
+
+  private MicroBatch(StepSizes sizes, boolean shares, int maxRows) {
     this.sizes = sizes;
     this.shares = shares;
+    this.maxRows = maxRows;
   }
 
   /** Packs the examples of a batch in their order. */
   static List<MicroBatch> of(StepSizes sizes, TokenBatch batch, boolean onlyTargets) {
+    return of(sizes, batch, onlyTargets, sizes.microBatchRows());
+  }
+
+  /** The same with another limit. */
+  static List<MicroBatch> of(StepSizes sizes, TokenBatch batch, boolean onlyTargets, int maxRows) {
     List<MicroBatch> all = new ArrayList<>();
     for (Example example : Example.of(sizes.model(), batch, onlyTargets)) {
       while (all.isEmpty() || !all.get(all.size() - 1).add(example)) {
-        all.add(new MicroBatch(sizes, sizes.sharesBeginnings()));
+        all.add(new MicroBatch(sizes, sizes.sharesBeginnings(), maxRows));
       }
     }
     return all;
@@ -47,7 +58,11 @@ final class MicroBatch {
     int end = example.tokens().length;
     if (rows > 0
         && !sizes.holds(
-            examples.size() + 1, Math.max(longest, end), rows + end - from, shared + from)) {
+            maxRows,
+            examples.size() + 1,
+            Math.max(longest, end),
+            rows + end - from,
+            shared + from)) {
       return false;
     }
     sequences.add(

@@ -46,6 +46,16 @@ record StepSizes(TransformerConfig model, BackendKind backend) {
   }
 
   /**
+   * The same for a pass that keeps no activations. A language model's has the room of their
+   * gradients, and more rows spare it from fetching the weights again.
+   */
+  int forwardRows() {
+    return backend == BackendKind.CPU && model.head().languageModel()
+        ? Math.max(2 * MIN_CPU_ROWS, microBatchRows())
+        : microBatchRows();
+  }
+
+  /**
    * Most forward passes that run side by side. A language model's passes are large enough to split,
    * and each would need its own logits.
    */
@@ -75,13 +85,14 @@ record StepSizes(TransformerConfig model, BackendKind backend) {
   /**
    * Whether a micro-batch has room for these sequences.
    *
+   * @param maxRows of the micro-batch
    * @param rows that are computed
    * @param shared tokens that the sequences take from the first one, in all
    */
-  boolean holds(int sequences, int longest, int rows, int shared) {
+  boolean holds(int maxRows, int sequences, int longest, int rows, int shared) {
     long copied =
         backend == BackendKind.CPU ? shared : (long) sequences * Nd4jBackend.paddedLength(longest);
-    return rows <= microBatchRows() && copied <= (long) MAX_COPIES * microBatchRows();
+    return rows <= maxRows && copied <= (long) MAX_COPIES * microBatchRows();
   }
 
   static int answers(TransformerConfig model) {

@@ -270,6 +270,31 @@ class FineTuningEngineTest {
 
   @Test
   @Tag("slow")
+  void promptsWithACommonBeginningGetTheLogitsOfAnEngineWithoutACache() {
+    TransformerConfig config = model("llama", TOKENS, "");
+    float[] weights = TinyCheckpoints.shaken(config.layout(), 5);
+    SplittableRandom random = new SplittableRandom(1);
+    int[] first = random.ints(30, 0, 256).toArray();
+    int[] forked = first.clone();
+    forked[12] ^= 1;
+    int[][] prompts = {
+      first, first, Arrays.copyOf(first, 9), Arrays.copyOf(first, 40), forked, {7}
+    };
+    int count = prompts.length;
+    for (BackendKind kind : BackendKind.values()) {
+      try (DecodingEngine sharing = new FineTunedDecoder(config, weights, count, true, kind);
+          DecodingEngine plain = new FineTunedDecoder(config, weights, count, false, kind)) {
+        assertClose(sharing.prefill(prompts), plain.prefill(prompts), 1e-3);
+        for (int step = 0; step < 3; step++) {
+          int[] tokens = random.ints(count, 0, 256).toArray();
+          assertClose(sharing.step(tokens), plain.step(tokens), 1e-3);
+        }
+      }
+    }
+  }
+
+  @Test
+  @Tag("slow")
   void theDefaultPathAndBfloat16AgreeWithOpenBlas() {
     assumeFalse(BackendKind.builtForCuda());
     for (TransformerConfig config : allKinds()) {

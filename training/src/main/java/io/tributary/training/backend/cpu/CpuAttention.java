@@ -47,10 +47,14 @@ final class CpuAttention implements AttentionOps {
     this.localRadius = options.localRadius().orElse(0);
   }
 
-  /** Some queries of one head of one sequence, and the keys that any of them sees. */
+  /**
+   * Some queries of one head of one sequence, and the keys that any of them sees. A generated token
+   * has a single query, so its tile takes those of all heads that share their keys.
+   */
   private final class Tile {
     private final Sequence sequence;
     private final int head;
+    private final int heads;
     private final int first;
     private final int radius;
     private final int firstKey;
@@ -61,6 +65,7 @@ final class CpuAttention implements AttentionOps {
     Tile(int layer, Sequence sequence, Matrix keysAndValues, int head, int first, Matrix memory) {
       this.sequence = sequence;
       this.head = head;
+      this.heads = headsOfTile(sequence);
       this.first = first;
       int count = Math.min(TILE, sequence.tokens().length - first);
       this.radius = config.variant().attendsLocally(layer) ? localRadius : keysAndValues.rows;
@@ -70,12 +75,16 @@ final class CpuAttention implements AttentionOps {
               ? sequence.firstPosition() + first + count
               : Math.min(keysAndValues.rows, first + count + radius);
       this.seen = keysAndValues.rows(firstKey, end - firstKey);
-      this.weights = memory.rows(0, count).columns(0, seen.rows);
+      this.weights = memory.rows(0, count * heads).columns(0, seen.rows);
       this.gradScores = memory.rows(TILE, count).columns(0, seen.rows);
     }
 
     Matrix queries(Matrix packed) {
-      return packed.rows(sequence.firstRow() + first, weights.rows).columns(head * size, size);
+      Matrix own =
+          packed
+              .rows(sequence.firstRow() + first, weights.rows / heads)
+              .columns(head * size, heads * size);
+      return heads == 1 ? own : own.shaped(heads, size, size);
     }
 
     Matrix keys(Matrix keysAndValues) {
@@ -101,7 +110,7 @@ final class CpuAttention implements AttentionOps {
       float[] scores = new float[Vectors.padded(seen.rows)];
       for (int row = 0; row < weights.rows; row++) {
         weights.get(row, scores);
-        int query = sequence.firstPosition() + first + row - firstKey;
+        int query = sequence.firstPosition() + first + row / heads - firstKey;
         Vectors.maskedSoftmax(
             scores,
             Math.max(0, query - radius),
@@ -242,6 +251,12 @@ final class CpuAttention implements AttentionOps {
     return config.heads() / config.keyValueHeads();
   }
 
+  private int headsOfTile(Sequence sequence) {
+    return sequence.cache() != null && sequence.tokens().length == 1 && group() <= TILE
+        ? group()
+        : 1;
+  }
+
   private Matrix keysAndValues(Sequence sequence, Matrix packed) {
     return packed
         .rows(sequence.firstRow(), sequence.tokens().length)
@@ -286,8 +301,8 @@ final class CpuAttention implements AttentionOps {
         0,
         threads,
         (from, to) -> {
-          for (int each = 0; each < sequences.size() * config.heads(); each++) {
-            int thread = each % threads;
+          for (int each = 0, turn = 0; each < sequences.size() * config.heads(); turn++) {
+            int thread = turn % threads;
             int s = each / config.heads();
             for (int first = 0;
                 from <= thread && thread < to && first < sequences.get(s).tokens().length;
@@ -303,6 +318,7 @@ final class CpuAttention implements AttentionOps {
               tile.weigh(qkv);
               work.accept(tile);
             }
+            each += headsOfTile(sequences.get(s));
           }
         });
   }

@@ -20,8 +20,14 @@ import java.util.stream.IntStream;
  * Continues tokenized prompts side by side, in batches whose key-value caches have a bounded size.
  */
 final class GreedyBatches implements AutoCloseable {
-  private static final int MAX_PROMPTS = 32;
+  private static final int MAX_PROMPTS = 64;
   private static final long MAX_CACHE_BYTES = 256L << 20;
+
+  /**
+   * Each step reads all weights, so it should serve many prompts. A cache that grows with its text
+   * may exceed the bound so many times, since most answers end long before their limit.
+   */
+  private static final int MAX_GROWTH = 4;
 
   /** Bounds a model whose cache is not estimated. */
   private static final long MAX_POSITIONS = 8_192;
@@ -30,6 +36,7 @@ final class GreedyBatches implements AutoCloseable {
   private final List<int[]> batch = new ArrayList<>();
   private final TextGenerator generator;
   private final long maxPositions;
+  private final int growth;
   private int maxPrompts = MAX_PROMPTS;
 
   GreedyBatches(TextModelConfig config, float[] weights, TokenText words) {
@@ -45,6 +52,7 @@ final class GreedyBatches implements AutoCloseable {
                         * model.headWidth()
                         * model.layers()))
             : MAX_POSITIONS;
+    growth = config.base() != null && config.base().architecture() == null ? MAX_GROWTH : 1;
   }
 
   int positions() {
@@ -69,7 +77,8 @@ final class GreedyBatches implements AutoCloseable {
     int done = 0;
     while (done < texts.length) {
       Pauses.offer();
-      long fit = maxPositions / (prompts.get(order.get(done)).length + maxTokens);
+      int longest = prompts.get(order.get(done)).length;
+      long fit = Math.min(maxPositions / longest, growth * maxPositions / (longest + maxTokens));
       batch.clear();
       order.subList(done, texts.length).stream()
           .limit(Math.max(1, Math.min(maxPrompts, fit)))
