@@ -478,7 +478,7 @@ public final class TrainingEngine implements AutoCloseable {
   private int evaluationBatch(int examples) {
     if (config.base()
         != null) { // nothing is computed for what is absent; progress is told after each
-      return config.head().languageModel() ? EVALUATION_BATCH / 4 : EVALUATION_BATCH;
+      return config.head().languageModel() ? EVALUATION_BATCH / 2 : EVALUATION_BATCH;
     }
     long answers = (long) config.contextLength() * config.vocabularySize();
     int most = (int) Math.max(1, Math.min(EVALUATION_BATCH, MAX_EVALUATION_LOGITS / answers));

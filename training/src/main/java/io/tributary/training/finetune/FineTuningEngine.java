@@ -132,6 +132,11 @@ public final class FineTuningEngine implements HeadEncoder {
         : Optional.empty();
   }
 
+  /** Whether the memory of one pass stays for the next, so that no other program can take it. */
+  public boolean keepsItsMemory() {
+    return space.backend.kind() == BackendKind.CPU;
+  }
+
   /** Whether a step computes activations again, because they would not all fit. */
   public boolean recomputes() {
     return kept == KeptActivations.BLOCK_INPUTS;
@@ -264,11 +269,12 @@ public final class FineTuningEngine implements HeadEncoder {
   private void inSlices(
       float[] parameters, TokenBatch batch, boolean onlyTargets, BiConsumer<Tensor, int[]> each) {
     BitSet done = new BitSet();
-    int step = space.sizes.logitRows();
+    int step = Math.min(space.sizes.logitRows(), space.sizes.microBatchRows());
     forward(
         parameters,
         () -> {
-          for (MicroBatch micro : MicroBatch.of(space.sizes, batch, onlyTargets)) {
+          for (MicroBatch micro :
+              MicroBatch.of(space.sizes, batch, onlyTargets, space.sizes.forwardRows())) {
             int[] slots = micro.slots();
             Tensor vectors = inputs.forward(micro);
             for (int first = 0; first < slots.length; first += step) {
