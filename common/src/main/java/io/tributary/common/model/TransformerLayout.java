@@ -8,6 +8,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -25,6 +26,7 @@ final class TransformerLayout {
     void tensor(String name, Initializer initializer, boolean trainable, Integer... shape);
   }
 
+  private static final Pattern BLOCK_PREFIX = Pattern.compile("^.*\\.\\d+\\.");
   private static final Initializer ZEROS = new Initializer.Zeros();
   private static final Initializer ONES = new Initializer.Ones();
 
@@ -327,7 +329,7 @@ final class TransformerLayout {
     if (tuning.kind() != TuningRules.Kind.LORA) {
       return;
     }
-    String target = name.replaceFirst(".*\\.\\d+\\.", ""); // without its block's prefix
+    String target = BLOCK_PREFIX.matcher(name).replaceFirst("");
     if (tuning.targets().contains(target)) {
       adapted.add(target);
       adapter(sink, tuning, name, in, out);

@@ -135,7 +135,7 @@ public final class StepComparison {
         "the " + mode + " peer", PyTorchPeer.builder(words, threads), directory);
   }
 
-  /** Started by the launcher, with a site's collector and heap. */
+  /** Started by the launcher, with a site's collector, heap and compiler. */
   private MeasuredProcess ours(int threads, Precision precision) throws IOException {
     ProcessBuilder builder =
         new ProcessBuilder(
@@ -159,7 +159,9 @@ public final class StepComparison {
                                 .toString()))
                     .toString(),
                 "TRIBUTARY_LIMITS",
-                "-XX:+UseSerialGC -Xms32m -XX:MaxRAMPercentage=75 -XX:MaxNewSize=48m -XX:MinHeapFreeRatio=10",
+                "-XX:+UseSerialGC -Xms32m -XX:MaxRAMPercentage=75 -XX:MaxNewSize=48m -XX:MinHeapFreeRatio=10"
+                    + " -XX:Tier4InvocationThreshold=200000 -XX:Tier4MinInvocationThreshold=30000 -XX:Tier4CompileThreshold=400000 -XX:Tier4BackEdgeThreshold=200000 -XX:ProfileMaturityPercentage=1"
+                    + " -XX:CompileCommand=quiet -XX:CompileCommand=CompileThresholdScaling,com.sun.crypto.provider.CounterMode::*,0.01",
                 "TRIBUTARY_MEMORY",
                 "0"));
     builder.environment().remove("TRIBUTARY_THREADS");
