@@ -415,8 +415,15 @@ public final class ColumnFindings {
           at(
               Severity.WARNING,
               unknownCells.values().iterator().next(),
-              "%s is none of the job's values in %s of %s rows, so the model gains little from it there: list more values in the job, or map them by data.columns.%s.values in the site's file"
-                  .formatted(here.name(), unknown, unknown + numbers, feature.name())));
+              "%s is none of the job's values in %s of %s rows, so the model gains little from it there: %slist more values in the job, or map them by data.columns.%s.values in the site's file"
+                  .formatted(
+                      here.name(),
+                      unknown,
+                      unknown + numbers,
+                      instead == null
+                          ? "a new model's plan usually adds this site's common values. If it does not, "
+                          : "",
+                      feature.name())));
     }
     // A score must be that of all rows, so only training leaves a class out.
     if (instead == null && hasOnlyRareUnknownClasses()) {
