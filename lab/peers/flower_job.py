@@ -1,6 +1,6 @@
 """The peer of `bench federation`: FedAvg of LoRA adapters in Flower, with PEFT at the sites.
 
-usage: flower_job.py server PORT SITES ROUNDS
+usage: flower_job.py server PORT SITES ROUNDS MOMENTUM RATE
        flower_job.py site PORT PLAN
        flower_job.py test FILE PLAN
 
@@ -20,10 +20,19 @@ from typing import Any
 os.environ |= {"FLWR_TELEMETRY_ENABLED": "0", "FLWR_DISABLE_UPDATE_CHECK": "1"}
 
 
-def serve(address: str, sites: int, rounds: int) -> None:
-    server = importlib.import_module("flwr.server")
-    strategy = importlib.import_module("flwr.server.strategy").FedAvg(
-        min_fit_clients=sites, min_evaluate_clients=sites, min_available_clients=sites
+def serve(address: str, sites: int, rounds: int, momentum: float, rate: float) -> None:
+    server, strategies = map(importlib.import_module, ("flwr.server", "flwr.server.strategy"))
+
+    def configure_fit(self: Any, server_round: int, parameters: Any, client_manager: Any) -> Any:
+        self.initial_parameters = parameters  # FedAvgM needs them, and the first ones come from a site
+        return strategies.FedAvgM.configure_fit(self, server_round, parameters, client_manager)
+
+    strategy = type("Strategy", (strategies.FedAvgM,), {"configure_fit": configure_fit})(
+        min_fit_clients=sites,
+        min_evaluate_clients=sites,
+        min_available_clients=sites,
+        server_momentum=momentum,
+        server_learning_rate=rate,
     )
     history = server.start_server(server_address=address, config=server.ServerConfig(rounds), strategy=strategy)
     name = f"Flower {importlib.import_module('flwr').__version__}"
@@ -34,9 +43,9 @@ def prepare(plan: dict[str, Any]) -> tuple[Any, Any]:
     """Returns the task, and the model with Tributary's first weights."""
     # Here, so that the server loads no PyTorch.
     from peft_model import Model
-    from peft_tasks import Texts
+    from peft_tasks import ExactAnswers, Texts
 
-    task = Texts(plan["model"], [])
+    task = (Texts if plan["classes"] else ExactAnswers)(plan["model"], [])
     task.classes = plan["classes"]
     model = Model(plan["model"], task.head, len(task.classes), lora=True)
     model.start_from(Path(plan["start"]))
@@ -55,9 +64,14 @@ def take_part(address: str, plan_file: Path) -> None:
 
     plan = json.loads(plan_file.read_text("utf-8"))
     task, model = prepare(plan)
-    validation, steps, rate = plan["validation"], plan["steps"], plan["rate"]
-    reserved = {tuple(each["inputs"]) for each in validation}
-    examples = [each for each in map(task.example, task.read(Path(plan["file"]))) if tuple(each["inputs"]) not in reserved]
+    validation, steps, rates = plan["validation"], plan["steps"], iter(plan["rates"])
+
+    def question(example: Any) -> tuple[int, ...]:
+        unasked = len(list(itertools.takewhile(lambda target: target < 0, example["targets"])))
+        return tuple(example["inputs"] if task.classes else example["inputs"][:unasked])
+
+    reserved = set(map(question, validation))
+    examples = [each for each in map(task.example, task.read(Path(plan["file"]))) if question(each) not in reserved]
     stream = batches(examples, plan["batch"], random.Random(0))
 
     def load(arrays: list[Any]) -> None:
@@ -69,10 +83,10 @@ def take_part(address: str, plan_file: Path) -> None:
 
     def fit(_self: object, arrays: list[Any], config: object) -> tuple[list[Any], int, dict[str, float]]:
         load(arrays)
-        optimizer = model.optimizer(rate)
+        optimizer = model.optimizer(next(rates))
         for batch in itertools.islice(stream, steps):
             model.step(batch, optimizer)
-        return get_parameters(_self, config), len(examples), {}
+        return get_parameters(_self, config), 1 if plan["balanced"] else len(examples), {}
 
     def evaluate(_self: object, arrays: list[Any], config: object) -> tuple[float, int, dict[str, float]]:
         load(arrays)
@@ -87,7 +101,7 @@ def take_part(address: str, plan_file: Path) -> None:
 if __name__ == "__main__":
     role, *words = sys.argv[1:]
     if role == "server":
-        serve(f"127.0.0.1:{words[0]}", int(words[1]), int(words[2]))
+        serve(f"127.0.0.1:{words[0]}", int(words[1]), int(words[2]), float(words[3]), float(words[4]))
     elif role == "site":
         take_part(f"127.0.0.1:{words[0]}", Path(words[1]))
     else:

@@ -1,6 +1,8 @@
 """The peers of `bench predict`. For each line that it reads, it classifies all texts in sorted batches.
 
-usage: predict_turns.py transformers|onnxruntime EXPORT TEXTS THREADS
+usage: predict_turns.py transformers|onnxruntime MODEL TEXTS THREADS export|plain DIRECTORY
+
+A plain model is the base, with the mean of its tokens and a new head. It lacks the block that pools in our export.
 """
 
 import importlib
@@ -28,12 +30,21 @@ def in_onnxruntime(model: Any, tokenizer: Any, file: Path, threads: int) -> Call
     return lambda inputs: torch.from_numpy(session.run(["logits"], {name: ids.numpy() for name, ids in inputs.items()})[0])
 
 
-def main(peer: str, export: Path, texts: list[str], threads: int) -> None:
+def plain_classifier(base: str) -> Any:
+    """transformers' tagger has the one linear layer, and a hook gives it the mean of the tokens."""
+    model = transformers.AutoModelForTokenClassification.from_pretrained(base)
+    masks: list[Any] = []
+    model.register_forward_pre_hook(lambda _module, _given, named: masks.append(named["attention_mask"]), with_kwargs=True)
+    model.dropout.register_forward_hook(lambda _module, _given, states: (states * masks.pop()[..., None]).mean(1))
+    return model
+
+
+def main(peer: str, source: str, texts: list[str], threads: int, plain: bool, directory: Path) -> None:
     torch.set_num_threads(threads)
-    tokenizer = transformers.AutoTokenizer.from_pretrained(export)
-    model = transformers.AutoModelForSequenceClassification.from_pretrained(export).eval()
+    tokenizer = transformers.AutoTokenizer.from_pretrained(source)
+    model = (plain_classifier if plain else transformers.AutoModelForSequenceClassification.from_pretrained)(source).eval()
     if peer == "onnxruntime":
-        logits, name = in_onnxruntime(model, tokenizer, export / "model.onnx", threads), versions(peer)
+        logits, name = in_onnxruntime(model, tokenizer, directory / "model.onnx", threads), versions(peer)
     else:
         logits, name = lambda inputs: model(**inputs).logits, versions("torch", peer)
     for _ in sys.stdin:
@@ -51,4 +62,5 @@ def main(peer: str, export: Path, texts: list[str], threads: int) -> None:
 
 
 if __name__ == "__main__":
-    main(sys.argv[1], Path(sys.argv[2]), json.loads(Path(sys.argv[3]).read_text("utf-8")), int(sys.argv[4]))
+    library, named, file, cores, kind, own = sys.argv[1:]
+    main(library, named, json.loads(Path(file).read_text("utf-8")), int(cores), kind == "plain", Path(own))

@@ -78,6 +78,12 @@ final class BenchAllCommand extends Verb {
       description = "Real images, in a folder for each class.")
   private Path images;
 
+  @Option(
+      names = "--prompts",
+      paramLabel = "DIR",
+      description = "sites/*.jsonl and test.jsonl, whose rows have a prompt and a completion.")
+  private Path prompts;
+
   @Option(names = "--checkout", hidden = true) // for tests
   private Path checkout = Path.of(System.getProperty("tributary.lab", "lab"), "..");
 
@@ -168,6 +174,12 @@ final class BenchAllCommand extends Verb {
             images != null && Files.isDirectory(images),
             "it needs --images DIR with a folder for each class");
         variables.put("IMAGES", images.toAbsolutePath().toString());
+      }
+      if (run.command().contains("$PROMPTS")) {
+        Usage.require(
+            prompts != null && Files.isDirectory(prompts),
+            "it needs --prompts DIR with sites/*.jsonl and test.jsonl");
+        variables.put("PROMPTS", prompts.toAbsolutePath().toString());
       }
       Process process = builder.start();
       scratch.endFirst(

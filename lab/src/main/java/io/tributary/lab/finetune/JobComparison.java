@@ -5,7 +5,11 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.cli.Distribution;
 import io.tributary.client.predict.Prediction;
 import io.tributary.client.predict.TrainedModel;
+import io.tributary.common.algorithm.Momentum;
+import io.tributary.common.base.BalancedRounds;
+import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.ThreadsVariable;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.Json;
@@ -36,8 +40,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Our default job for a classifier, on loopback, with us or with Flower: a server, and a process
- * with one thread for each site.
+ * Our default job for a classifier or a language model, on loopback, with us or with Flower: a
+ * server, and a process with one thread for each site.
  */
 public final class JobComparison {
   private static final Duration LONGEST = Duration.ofHours(2);
@@ -47,6 +51,7 @@ public final class JobComparison {
   private final JobSpec job;
   private final Path directory;
   private final Optional<Material> test;
+  private final boolean classifies;
 
   /**
    * One framework's figures.
@@ -54,7 +59,8 @@ public final class JobComparison {
    * @param seconds from the start of the server to the end of the last process
    * @param peakBytes the sum of all processes' peaks
    * @param loss on the sites' validation sets, after the last round
-   * @param accuracy on the test set; null without one
+   * @param accuracy on the test set, which for a language model counts whole answers; null without
+   *     a test set
    */
   public record Side(
       String name,
@@ -74,15 +80,9 @@ public final class JobComparison {
       String model, List<Path> files, @Nullable Path test, @Nullable Integer rounds, Path directory)
       throws IOException {
     this.files = files;
-    this.material = new Material(model, files.get(0).toString(), true);
+    this.classifies = !Material.holdsPrompts(files.get(0));
+    this.material = new Material(model, files.get(0).toString(), classifies);
     this.test = Optional.ofNullable(test).map(this::materialOf);
-    SortedSet<String> classes = new TreeSet<>();
-    for (Path file : files) {
-      classes.addAll(materialOf(file).sortedClasses());
-    }
-    if (test != null) {
-      classes.addAll(materialOf(test).sortedClasses());
-    }
     Map<String, Object> keys =
         new HashMap<>(
             Map.of(
@@ -92,10 +92,15 @@ public final class JobComparison {
                 0,
                 "model",
                 Map.of("from", material.model()),
-                "data",
-                Map.of("classes", classes),
                 "round",
                 Map.of("cohort", files.size())));
+    if (classifies) {
+      SortedSet<String> classes = new TreeSet<>();
+      for (Path file : Stream.concat(files.stream(), Stream.ofNullable(test)).toList()) {
+        classes.addAll(materialOf(file).sortedClasses());
+      }
+      keys.put("data", Map.of("classes", classes));
+    }
     if (rounds != null) {
       keys.put("rounds", rounds);
     }
@@ -104,24 +109,34 @@ public final class JobComparison {
   }
 
   private Material materialOf(Path file) {
-    return new Material(material.model(), file.toString(), true);
+    return new Material(material.model(), file.toString(), classifies);
   }
 
-  /** Runs a coordinator and sites that do not have the base model yet. */
-  public Side ours(Precision precision) throws IOException, InterruptedException {
+  /**
+   * Runs a coordinator and sites that do not have the base model yet.
+   *
+   * @param out a new directory for the coordinator's and the sites' files; null for a temporary one
+   */
+  public Side ours(Precision precision, @Nullable Path out)
+      throws IOException, InterruptedException {
     Map<String, FederationHome.SiteFiles> data = new LinkedHashMap<>();
     for (Path file : files) {
       data.put(
           "site-" + data.size(),
           new FederationHome.SiteFiles(
-              "texts.csv", Files.readAllBytes(file), Material.COLUMNS, null));
+              classifies ? "texts.csv" : "prompts.jsonl",
+              Files.readAllBytes(file),
+              classifies ? Material.COLUMNS : Map.of(),
+              null));
     }
     int port = LoopbackPort.free();
     String program = Launcher.of(Distribution.path()).command().get(0);
     try (FaultyLink link = FaultyLink.to(port)) {
       FederationHome home =
           FederationHome.createWith(
-              Files.createTempDirectory(directory, "job").resolve("ours"),
+              out == null
+                  ? Files.createTempDirectory(directory, "job").resolve("ours")
+                  : out.toAbsolutePath(),
               job,
               data,
               link.port(),
@@ -158,22 +173,28 @@ public final class JobComparison {
               .toList(),
           link,
           "heldOutLossFinal",
-          JobComparison::ourAccuracy);
+          this::ourAccuracy);
     }
   }
 
-  private static double ourAccuracy(Material test, JsonNode end) {
-    List<String> labels = test.column("label");
+  private double ourAccuracy(Material test, JsonNode end) {
+    List<String> right = test.column(classifies ? "label" : "completion");
     try (var predictor =
         TrainedModel.open(Path.of(end.required("modelDirectory").asText()))
-            .textPredictor(Prediction.Classification.class)) {
-      var answers = predictor.predictAll(test.column("text"));
+            .textPredictor(Prediction.class)) {
+      var answers = predictor.predictAll(test.column(classifies ? "text" : "prompt"));
       return (double)
-              IntStream.range(0, labels.size())
-                  .filter(i -> answers.get(i).label().equals(labels.get(i)))
+              IntStream.range(0, right.size())
+                  .filter(i -> textOf(answers.get(i)).equals(right.get(i)))
                   .count()
-          / labels.size();
+          / right.size();
     }
+  }
+
+  private static String textOf(Prediction answer) {
+    return answer instanceof Prediction.Classification classified
+        ? classified.label()
+        : answer instanceof Prediction.Generation written ? written.text() : "";
   }
 
   /** Runs Flower's server and clients, which find the base model in the hub's cache. */
@@ -187,15 +208,24 @@ public final class JobComparison {
         plans.add(writePlan(file, start));
       }
       return run(
-          script(python, "server", port, files.size(), job.rounds()),
-          plans.stream().map(plan -> script(python, "site", link.port(), plan)).toList(),
+          script(
+              python,
+              1,
+              "server",
+              port,
+              files.size(),
+              job.rounds(),
+              job.server().optimizer() instanceof Momentum own ? own.momentum() : 0,
+              job.server().learningRate()),
+          plans.stream().map(plan -> script(python, 1, "site", link.port(), plan)).toList(),
           link,
           "loss",
           (texts, end) -> {
             try (var scoring =
                 new MeasuredProcess(
                     "the peer's test",
-                    script(python, "test", texts.file(), plans.get(0)),
+                    script(
+                        python, ThreadsVariable.orAllCores(), "test", texts.file(), plans.get(0)),
                     directory)) {
               return scoring.answer().required("score").asDouble();
             }
@@ -212,23 +242,29 @@ public final class JobComparison {
                 "model",
                 material.model(),
                 "classes",
-                job.data().classNames(),
+                classifies ? job.data().classNames() : List.of(),
                 "file",
                 site.toString(),
                 "start",
                 start.toString(),
                 "steps",
-                TrainingEngine.stepCount(source, job.local()),
+                TrainingEngine.stepCount(source, TunedDefaults.atSite(job, source.trainingCount())),
                 "batch",
                 job.local().batchSize(),
-                "rate",
-                job.local().learningRate(),
+                "rates",
+                IntStream.rangeClosed(1, job.rounds())
+                    .mapToObj(
+                        round -> job.local().learningRate(classifies ? 1 : round, job.rounds()))
+                    .toList(),
+                "balanced",
+                BalancedRounds.areIn(job),
                 "validation",
                 Example.validation(job, source, Integer.MAX_VALUE))));
   }
 
-  private static ProcessBuilder script(String python, Object... words) {
-    return PyTorchPeer.builder(PyTorchPeer.command(python, "flower_job.py", Stream.of(words)), 1);
+  private static ProcessBuilder script(String python, int threads, Object... words) {
+    return PyTorchPeer.builder(
+        PyTorchPeer.command(python, "flower_job.py", Stream.of(words)), threads);
   }
 
   private Side run(

@@ -50,6 +50,11 @@ public record Material(String model, String file, boolean labelled) {
     file = Path.of(file).toAbsolutePath().toString();
   }
 
+  /** Whether it is JSON Lines, whose rows then have a prompt and perhaps a completion. */
+  public static boolean holdsPrompts(Path file) {
+    return file.toString().endsWith(".jsonl");
+  }
+
   private boolean holdsImages() {
     return labelled && DataFormat.at(Path.of(file)) == DataFormat.IMAGES;
   }
@@ -77,7 +82,7 @@ public record Material(String model, String file, boolean labelled) {
     return labels.distinct().sorted().toList();
   }
 
-  /** Returns a column of the CSV file. */
+  /** Returns a column of the CSV or JSON Lines file. */
   List<String> column(String name) {
     List<String> cells = new ArrayList<>();
     Rows.ofTable(
