@@ -282,9 +282,14 @@
             <ignoredUsedUndeclaredDependency>io.netty:netty-buffer</ignoredUsedUndeclaredDependency>
             <!-- A test listens to the log. -->
             <ignoredUsedUndeclaredDependency>ch.qos.logback:logback-core</ignoredUsedUndeclaredDependency>
+            <!-- A test restores an exported network. -->
+            <ignoredUsedUndeclaredDependency>org.deeplearning4j:deeplearning4j-nn</ignoredUsedUndeclaredDependency>
+            <ignoredUsedUndeclaredDependency>org.nd4j:nd4j-api</ignoredUsedUndeclaredDependency>
           </ignoredUsedUndeclaredDependencies>
           <ignoredNonTestScopedDependencies>
             <ignoredNonTestScopedDependency>io.netty:netty-buffer</ignoredNonTestScopedDependency>
+            <ignoredNonTestScopedDependency>org.deeplearning4j:deeplearning4j-nn</ignoredNonTestScopedDependency>
+            <ignoredNonTestScopedDependency>org.nd4j:nd4j-api</ignoredNonTestScopedDependency>
           </ignoredNonTestScopedDependencies>
         </configuration>
       </plugin>
