@@ -42,7 +42,7 @@ public final class AnswerComparison {
   /** All sides, on so many prompts. */
   public record Result(int prompts, Side ours, Side transformers, Side llamaCpp) {}
 
-  /** Takes a trained chat model, and JSON Lines with the field {@code prompt}. */
+  /** Takes a trained chat model, and JSON Lines whose rows have a prompt. */
   public AnswerComparison(Path model, Path prompts, Path directory) {
     this.model = ModelDirectory.at(model);
     this.prompts = new Material(model.toString(), prompts.toString(), false).column("prompt");
