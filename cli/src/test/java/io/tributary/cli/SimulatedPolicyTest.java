@@ -93,6 +93,17 @@ class SimulatedPolicyTest {
   }
 
   @Test
+  void twoSitesAreOfferedTheChoicesOfARealPlan() throws IOException {
+    files.write("job.yaml", JOB.replace("privacy: {masked: false}", ""));
+    writeSite("south", 100, 25);
+    Files.delete(files.directory().resolve("sites/west.csv"));
+    assertThat(files.run(0, RUN))
+        .contains(
+            "alternative: Use differential privacy at epsilon 3",
+            "alternative: Go on without south. For that, state `sites: [\"north\"]`.");
+  }
+
+  @Test
   void aJobThatRealSitesWouldRefuseCompletesAndSaysSoUnlessAPolicyWasStated() throws IOException {
     files.write("job.yaml", JOB + "local: {head: solved}\nround: {cohort: 3}");
     JsonNode result = files.json(RUN);

@@ -8,6 +8,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.Json;
 import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.internal.planning.Answers;
+import io.tributary.coordinator.internal.planning.Facts;
 import io.tributary.coordinator.internal.planning.PlanView;
 import io.tributary.coordinator.internal.planning.Planner;
 import io.tributary.coordinator.internal.planning.SiteAnswer;
@@ -66,6 +67,7 @@ final class AskedPlans {
     PlanView plan =
         PlanView.of(
             Planner.planNow(
+                Facts.Purpose.SIMULATION,
                 new Submission(known, from(known, choices)),
                 heard.computeIfAbsent(known, check).bySite().keySet(),
                 asked -> heard.computeIfAbsent(asked, check)),

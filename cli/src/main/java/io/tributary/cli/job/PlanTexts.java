@@ -2,6 +2,7 @@ package io.tributary.cli.job;
 
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.coordinator.internal.planning.Plan;
 import io.tributary.coordinator.internal.planning.PlanView;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.round.Attendance;
@@ -54,9 +55,7 @@ final class PlanTexts {
 
   static Stream<String> advice(PlanView plan) {
     return plan.alternatives().stream()
-        .map(
-            other ->
-                "alternative: %s. For that, state `%s`.".formatted(other.action(), other.keys()));
+        .map(other -> Plan.Alternative.advice(other.action(), other.keys()));
   }
 
   static Optional<String> outcome(PlanView plan) {

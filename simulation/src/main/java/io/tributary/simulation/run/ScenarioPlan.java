@@ -22,6 +22,7 @@ import io.tributary.common.tls.SiteName;
 import io.tributary.common.usage.Require;
 import io.tributary.common.wire.v1.CheckAnswer;
 import io.tributary.coordinator.internal.planning.Answers;
+import io.tributary.coordinator.internal.planning.Facts;
 import io.tributary.coordinator.internal.planning.Plan;
 import io.tributary.coordinator.internal.planning.Planner;
 import io.tributary.coordinator.internal.planning.SiteAnswer;
@@ -165,14 +166,17 @@ record ScenarioPlan(
             .filter(site -> ValidationJob.trainsAt(job.job(), site.getKey().value()))
             .toList();
     return Planner.planNow(
+        Facts.Purpose.PREVIEW,
         job,
         sites.stream().map(site -> site.getKey().value()).toList(),
         asked -> {
           SortedMap<String, SiteAnswer> answers = new TreeMap<>();
-          sites.forEach(
-              site ->
-                  answers.put(
-                      site.getKey().value(), SiteAnswer.of(answer.apply(asked, site), asked)));
+          for (var site : sites) {
+            String name = site.getKey().value();
+            if (ValidationJob.trainsAt(asked, name)) { // an alternative may name fewer sites
+              answers.put(name, SiteAnswer.of(answer.apply(asked, site), asked));
+            }
+          }
           return new Answers(answers);
         });
   }
@@ -182,6 +186,8 @@ record ScenarioPlan(
     plan.notes()
         .forEach(
             note -> (note.warns() ? warn : (Consumer<String>) listener::note).accept(note.text()));
+    plan.alternatives()
+        .forEach(other -> listener.note(Plan.Alternative.advice(other.action(), other.keys())));
     JobSpec job = plan.job();
     Set<String> declining = Set.copyOf(plan.answers().sites(answer -> !answer.mayAccept()));
     if (scenario.dropout > 0) { // its lower quorum stays

@@ -40,7 +40,12 @@ public sealed interface Plan {
    * @param action what it means, in words for a button
    * @param keys what the job's file has to state for it
    */
-  record Alternative(String action, String keys, Submission job) {}
+  record Alternative(String action, String keys, Submission job) {
+    /** Tells a person how to take an alternative. */
+    public static String advice(String action, String keys) {
+      return "alternative: %s. For that, state `%s`.".formatted(action, keys);
+    }
+  }
 
   record Run(Outline outline) implements Decided {}
 

@@ -64,10 +64,13 @@ public final class Planner {
 
   /** Plans for sites that are all here, and answer at once. */
   public static Plan.Decided planNow(
-      Submission job, Collection<String> sites, Function<JobSpec, Answers> ask) {
+      Facts.Purpose purpose,
+      Submission job,
+      Collection<String> sites,
+      Function<JobSpec, Answers> ask) {
     Facts facts =
         new Facts(
-            Facts.Purpose.SIMULATION,
+            purpose,
             sites.stream().map(Facts.Site::connected).toList(),
             new HashMap<>(),
             Optional.empty());
