@@ -72,12 +72,13 @@ public final class FamilyCheckpoints {
     boolean gemma = family.equals("gemma3_text");
     int head = gemma || family.equals("qwen3") ? 8 : 4;
     boolean biases = family.equals("qwen2");
+    boolean tied = biases || family.equals("smollm3");
     sizes();
     config.put("num_key_value_heads", 2);
     config.put("head_dim", head);
     config.put("rms_norm_eps", 1e-6);
     config.put("rope_theta", 500.0);
-    config.put("tie_word_embeddings", biases);
+    config.put("tie_word_embeddings", tied);
     config.putAll(
         switch (family) {
           case "gemma3_text" ->
@@ -90,7 +91,7 @@ public final class FamilyCheckpoints {
         });
     shapes.put("model.embed_tokens.weight", List.of(VOCABULARY, WIDTH));
     shapes.put("model.norm.weight", List.of(WIDTH));
-    if (!biases) {
+    if (!tied) {
       linear("lm_head", WIDTH, VOCABULARY, false);
     }
     for (int i = 0; i < layers; i++) {
