@@ -45,6 +45,7 @@ class CloneEqualsFileTest {
   private final Map<ObjectNode, Optional<Submission>> known = new HashMap<>();
 
   @Test
+  @Tag("release")
   void settingAndUnsettingEveryKeyEqualsEditingTheFile() throws IOException {
     compare(DRAFTS.subList(0, 1));
   }

@@ -73,6 +73,7 @@ class PythonIT {
   }
 
   @Test
+  @Tag("release")
   void flowerAppsRunUnchangedAndGiveFlowersModel() throws Exception {
     pythonOf("TRIBUTARY_TEST_TRANSFORMERS", "flwr").warmUnittest("test_flower");
   }

@@ -157,6 +157,7 @@ class KillCampaignIT {
   @Test
   @Tag("sized")
   @Timeout(value = 2, unit = TimeUnit.HOURS)
+  @Tag("release")
   void manyKillsAtAnyInstantLoseNothingAndCountNothingTwice() throws Exception {
     long seed = Long.getLong("tributary.kills.seed", 1);
     int wanted = Integer.getInteger("tributary.kills", 200);
@@ -211,6 +212,7 @@ class KillCampaignIT {
   }
 
   @Test
+  @Tag("release")
   void anAbortedAttemptKeepsItsUpdatesAcrossAKill() throws Exception {
     String calm = KillCampaign.calmDigest(ROUNDS, KillCampaign.WIDTH);
     // Long enough for sites to come back after the coordinator's restart, or after another.
