@@ -116,16 +116,15 @@ public final class WarmSteps {
     calls.put("dot", () -> kernels.dot(x, y, VALUES));
     calls.put(
         "dots of float32",
-        () -> kernels.dots(x, new NativeRows(memory, 0, 4 * VALUES, 4, false), y));
+        () -> kernels.dots(new float[][] {x}, new NativeRows(memory, 0, 4 * VALUES, 4, false), new float[][] {y}));
     calls.put(
         "dots of bfloat16",
-        () -> kernels.dots(x, new NativeRows(memory, 0, 2 * VALUES, 4, true), y));
+        () -> kernels.dots(new float[][] {x}, new NativeRows(memory, 0, 2 * VALUES, 4, true), new float[][] {y}));
     calls.put("exp", () -> kernels.exp(x, 0, -1, VALUES));
     calls.put("rotate", () -> kernels.rotate(x, 0, y, 1));
     calls.put("shiftAndScale", () -> kernels.shiftAndScale(x, 0, 1, VALUES));
     calls.put("add", () -> kernels.add(x, 0, y, 0, VALUES));
     calls.put("widen", () -> kernels.widen(bits, x, 0, VALUES));
-    calls.put("widen in native memory", () -> kernels.widen(memory, 0, memory, 2 * VALUES, VALUES));
     calls.put("narrow", () -> kernels.narrow(x, 0, bits, VALUES));
     byte[] bytes = new byte[VALUES];
     int[] offsets = new int[VALUES];

@@ -1,7 +1,5 @@
 package io.tributary.training.kernels;
 
-import java.nio.ByteBuffer;
-
 /**
  * Loops that Java does not compute with vector instructions by itself. Any thread may call them.
  */
@@ -37,8 +35,8 @@ public interface Kernels {
   /** The scalar product of the first n values. */
   float dot(float[] x, float[] y, int n);
 
-  /** The scalar product of x with each row, at the speed of the memory. */
-  void dots(float[] x, NativeRows rows, float[] into);
+  /** The scalar products of a few x with each row, which is fetched only once. */
+  void dots(float[][] x, NativeRows rows, float[][] into);
 
   /** Computes x = e^((x − shift) · scale), with exponents cut to ±{@link #EDGE}. */
   void exp(float[] x, float shift, float scale, int n);
@@ -54,9 +52,6 @@ public interface Kernels {
 
   /** From bfloat16, without loss. */
   void widen(short[] bits, float[] into, int at, int n);
-
-  /** The same within native memory; the places count bytes. */
-  void widen(ByteBuffer from, int first, ByteBuffer into, int at, int n);
 
   /** To the nearest bfloat16, and to the even one of two, as processors round. */
   void narrow(float[] values, int from, short[] bits, int n);

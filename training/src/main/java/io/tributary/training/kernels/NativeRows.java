@@ -3,7 +3,7 @@ package io.tributary.training.kernels;
 import java.nio.ByteBuffer;
 
 /**
- * A matrix in native memory, which a kernel reads in place.
+ * A matrix in native memory, which a kernel reads in its stored type.
  *
  * @param memory in the processor's byte order
  * @param first the byte at which the first row begins

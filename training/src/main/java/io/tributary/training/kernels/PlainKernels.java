@@ -1,7 +1,5 @@
 package io.tributary.training.kernels;
 
-import java.nio.ByteBuffer;
-
 /** For any Java and processor, and for lengths that do not fill a vector. */
 class PlainKernels implements Kernels {
   /** Adding it rounds to an integer, which then stands in the lowest bits. */
@@ -111,7 +109,13 @@ class PlainKernels implements Kernels {
   }
 
   @Override
-  public void dots(float[] x, NativeRows rows, float[] into) {
+  public void dots(float[][] x, NativeRows rows, float[][] into) {
+    for (int each = 0; each < x.length; each++) {
+      dots(x[each], rows, into[each]);
+    }
+  }
+
+  private static void dots(float[] x, NativeRows rows, float[] into) {
     for (int row = 0; row < rows.count(); row++) {
       int at = rows.first() + row * rows.step();
       float sum = 0;
@@ -137,13 +141,6 @@ class PlainKernels implements Kernels {
   public void widen(short[] bits, float[] into, int at, int n) {
     for (int i = 0; i < n; i++) {
       into[at + i] = widened(bits[i]);
-    }
-  }
-
-  @Override
-  public void widen(ByteBuffer from, int first, ByteBuffer into, int at, int n) {
-    for (int i = 0; i < n; i++) {
-      into.putInt(at + Float.BYTES * i, from.getShort(first + Short.BYTES * i) << 16);
     }
   }
 

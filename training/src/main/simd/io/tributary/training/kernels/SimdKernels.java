@@ -10,13 +10,13 @@ import static jdk.incubator.vector.VectorOperators.LSHR;
 import static jdk.incubator.vector.VectorOperators.MAX;
 import static jdk.incubator.vector.VectorOperators.S2I;
 
-import java.nio.ByteBuffer;
+import java.nio.IntBuffer;
 import java.util.Arrays;
-import java.util.Objects;
 import jdk.incubator.vector.ByteVector;
 import jdk.incubator.vector.FloatVector;
 import jdk.incubator.vector.IntVector;
 import jdk.incubator.vector.ShortVector;
+import jdk.incubator.vector.VectorShape;
 import jdk.incubator.vector.VectorSpecies;
 
 /**
@@ -33,7 +33,8 @@ import jdk.incubator.vector.VectorSpecies;
 final class SimdKernels extends PlainKernels {
   private static final VectorSpecies<Float> FLOATS = FloatVector.SPECIES_PREFERRED;
   private static final VectorSpecies<Integer> INTS = IntVector.SPECIES_PREFERRED;
-  private static final VectorSpecies<Short> SHORTS = NativeVectors.SHORTS;
+  private static final VectorSpecies<Short> SHORTS =
+      VectorSpecies.of(short.class, VectorShape.forBitSize(INTS.vectorBitSize() / 2));
   private static final int LANES = FLOATS.length();
   private static final int WIDTH = 2 * LANES;
   private static final VectorSpecies<Byte> BYTES =
@@ -49,13 +50,7 @@ final class SimdKernels extends PlainKernels {
   private static final float LN2_HIGH = 0x1.63p-1f;
   private static final float LN2_LOW = (float) (StrictMath.log(2) - LN2_HIGH);
 
-  /**
-   * Fails now, and not in the middle of a task, on a Java that reads native memory in yet another
-   * way.
-   */
-  SimdKernels() {
-    Objects.requireNonNull(NativeVectors.LOAD);
-  }
+  private static final ThreadLocal<int[]> FOUR_ROWS = ThreadLocal.withInitial(() -> new int[0]);
 
   @Override
   public int panelWidth() {
@@ -182,66 +177,70 @@ final class SimdKernels extends PlainKernels {
     return sum;
   }
 
+  /**
+   * Copies four rows at a time to an array, where all of x meet them in the first-level cache. Java
+   * 17 loads vectors from an array several times faster than from native memory.
+   */
   @Override
-  public void dots(float[] x, NativeRows rows, float[] into) {
-    int words = rows.bfloat16() ? x.length / 2 : x.length;
-    if (x.length % (rows.bfloat16() ? WIDTH : LANES) != 0 || rows.count() < 4) {
+  public void dots(float[][] x, NativeRows rows, float[][] into) {
+    int length = x[0].length;
+    int words = rows.bfloat16() ? length / 2 : length;
+    if (length % (rows.bfloat16() ? WIDTH : LANES) != 0
+        || rows.count() < 4
+        || (rows.first() | rows.step()) % Integer.BYTES != 0) {
       super.dots(x, rows, into);
       return;
     }
-    float[] low = new float[words];
-    float[] high = rows.bfloat16() ? new float[words] : x;
-    for (int i = 0; rows.bfloat16() && i < words; i++) {
-      low[i] = x[2 * i];
-      high[i] = x[2 * i + 1];
+    float[][] low = new float[x.length][words];
+    float[][] high = rows.bfloat16() ? new float[x.length][words] : x;
+    for (int each = 0; rows.bfloat16() && each < x.length; each++) {
+      for (int i = 0; i < words; i++) {
+        low[each][i] = x[each][2 * i];
+        high[each][i] = x[each][2 * i + 1];
+      }
     }
+    IntBuffer memory = rows.memory().asIntBuffer();
+    if (FOUR_ROWS.get().length < 4 * words) {
+      FOUR_ROWS.set(new int[4 * words]);
+    }
+    int[] four = FOUR_ROWS.get();
     float[] lanes = new float[4 * LANES];
-    int quarter = rows.count() / 4; // four streams far apart are fetched faster than one
-    try {
-      Object memory = (Object) NativeVectors.VIEW.invokeExact(rows.memory());
-      for (int row = 0; row < rows.count() - 3 * quarter; row++) {
-        fourDots(
-            low,
-            high,
-            memory,
-            rows.first() + row * rows.step(),
-            quarter * rows.step(),
-            rows.bfloat16() ? 16 : 0,
-            lanes);
+    for (int done = 0; done < rows.count(); done += 4) {
+      int row = Math.min(done, rows.count() - 4);
+      for (int i = 0; i < 4; i++) {
+        memory.get(
+            (rows.first() + (row + i) * rows.step()) / Integer.BYTES, four, i * words, words);
+      }
+      for (int each = 0; each < x.length; each++) {
+        fourDots(low[each], high[each], four, rows.bfloat16() ? 16 : 0, lanes);
         for (int i = 0; i < 4; i++) {
-          into[row + i * quarter] = total(lanes, i * LANES, LANES);
+          into[each][row + i] = total(lanes, i * LANES, LANES);
         }
       }
-    } catch (RuntimeException | Error e) {
-      throw e;
-    } catch (Throwable e) {
-      throw new IllegalStateException("native memory cannot be read", e);
     }
   }
 
   /** A word holds two bfloat16 values, or with the shift 0 one float, whose low factor is 0. */
-  private static void fourDots(
-      float[] low, float[] high, Object memory, int first, int apart, int shift, float[] lanes)
-      throws Throwable {
+  private static void fourDots(float[] low, float[] high, int[] four, int shift, float[] lanes) {
     IntVector upper = IntVector.broadcast(INTS, -1 << shift);
     FloatVector sum0 = broadcast(FLOATS, 0f);
     FloatVector sum1 = broadcast(FLOATS, 0f);
     FloatVector sum2 = broadcast(FLOATS, 0f);
     FloatVector sum3 = broadcast(FLOATS, 0f);
-    for (int i = 0; i < low.length; i += LANES) {
-      int at = first + Integer.BYTES * i;
+    int apart = low.length;
+    for (int i = 0; i < apart; i += LANES) {
       FloatVector a = fromArray(FLOATS, low, i);
       FloatVector b = fromArray(FLOATS, high, i);
-      IntVector words = (IntVector) NativeVectors.LOAD.invokeExact(memory, at);
+      IntVector words = IntVector.fromArray(INTS, four, i);
       sum0 = ((FloatVector) words.lanewise(LSHL, shift).reinterpretShape(FLOATS, 0)).fma(a, sum0);
       sum0 = ((FloatVector) words.and(upper).reinterpretShape(FLOATS, 0)).fma(b, sum0);
-      words = (IntVector) NativeVectors.LOAD.invokeExact(memory, at + apart);
+      words = IntVector.fromArray(INTS, four, i + apart);
       sum1 = ((FloatVector) words.lanewise(LSHL, shift).reinterpretShape(FLOATS, 0)).fma(a, sum1);
       sum1 = ((FloatVector) words.and(upper).reinterpretShape(FLOATS, 0)).fma(b, sum1);
-      words = (IntVector) NativeVectors.LOAD.invokeExact(memory, at + 2 * apart);
+      words = IntVector.fromArray(INTS, four, i + 2 * apart);
       sum2 = ((FloatVector) words.lanewise(LSHL, shift).reinterpretShape(FLOATS, 0)).fma(a, sum2);
       sum2 = ((FloatVector) words.and(upper).reinterpretShape(FLOATS, 0)).fma(b, sum2);
-      words = (IntVector) NativeVectors.LOAD.invokeExact(memory, at + 3 * apart);
+      words = IntVector.fromArray(INTS, four, i + 3 * apart);
       sum3 = ((FloatVector) words.lanewise(LSHL, shift).reinterpretShape(FLOATS, 0)).fma(a, sum3);
       sum3 = ((FloatVector) words.and(upper).reinterpretShape(FLOATS, 0)).fma(b, sum3);
     }
@@ -310,26 +309,6 @@ final class SimdKernels extends PlainKernels {
     for (int i = whole; i < n; i++) {
       into[at + i] = widened(bits[i]);
     }
-  }
-
-  @Override
-  public void widen(ByteBuffer from, int first, ByteBuffer into, int at, int n) {
-    int whole = n & -LANES;
-    try {
-      Object source = (Object) NativeVectors.VIEW.invokeExact(from);
-      Object target = (Object) NativeVectors.VIEW.invokeExact(into);
-      for (int i = 0; i < whole; i += LANES) {
-        ShortVector bits =
-            (ShortVector) NativeVectors.LOAD_SHORTS.invokeExact(source, first + Short.BYTES * i);
-        IntVector wide = ((IntVector) bits.convertShape(S2I, INTS, 0)).lanewise(LSHL, 16);
-        NativeVectors.STORE.invokeExact(wide, target, at + Float.BYTES * i);
-      }
-    } catch (RuntimeException | Error e) {
-      throw e;
-    } catch (Throwable e) {
-      throw new IllegalStateException("native memory cannot be copied", e);
-    }
-    super.widen(from, first + Short.BYTES * whole, into, at + Float.BYTES * whole, n - whole);
   }
 
   @Override

@@ -68,16 +68,39 @@ class KernelsTest {
   }
 
   @Property(seed = "1")
-  void wideningNativeMemoryTouchesOnlyItsStretch(@ForAll @IntRange(min = 1, max = 70) int n) {
-    ByteBuffer bits = ByteBuffer.allocateDirect(2 * (n + 1)).order(ByteOrder.nativeOrder());
-    new Random(n).ints(n + 1).forEach(value -> bits.putShort((short) value));
-    bits.flip();
+  void dotsWithNativeRowsAreThoseOfDoubles(
+      @ForAll @IntRange(min = 1, max = 9) int count,
+      @ForAll @IntRange(min = 1, max = 8) int sixteens,
+      @ForAll @IntRange(min = 0, max = 2) int gap,
+      @ForAll boolean bfloat16) {
+    Random random = new Random(count);
+    int length = 16 * sixteens;
+    int size = bfloat16 ? Short.BYTES : Float.BYTES;
+    float[] stored = draw(random, count * (gap + length));
+    ByteBuffer memory =
+        ByteBuffer.allocateDirect(size * stored.length).order(ByteOrder.nativeOrder());
+    for (int i = 0; i < stored.length; i++) {
+      if (bfloat16) {
+        int bits = Float.floatToIntBits(stored[i]) >> 16;
+        memory.putShort(size * i, (short) bits);
+        stored[i] = Float.intBitsToFloat(bits << 16);
+      } else {
+        memory.putFloat(size * i, stored[i]);
+      }
+    }
+    float[][] x = {draw(random, length), draw(random, length), draw(random, length)};
     for (Kernels kernels : BOTH) {
-      ByteBuffer wide = ByteBuffer.allocateDirect(4 * (n + 3)).order(ByteOrder.nativeOrder());
-      kernels.widen(bits, 2, wide, 8, n);
-      for (int i = -2; i <= n; i++) {
-        assertThat(wide.getInt(8 + 4 * i))
-            .isEqualTo(i < 0 || i == n ? 0 : bits.getShort(2 + 2 * i) << 16);
+      float[][] dots = new float[x.length][count];
+      kernels.dots(
+          x, new NativeRows(memory, size * gap, size * (gap + length), count, bfloat16), dots);
+      for (int each = 0; each < x.length; each++) {
+        for (int row = 0; row < count; row++) {
+          double exact = 0;
+          for (int i = 0; i < length; i++) {
+            exact += (double) x[each][i] * stored[row * (gap + length) + gap + i];
+          }
+          assertThat((double) dots[each][row]).isCloseTo(exact, within(1e-4));
+        }
       }
     }
   }

@@ -5,7 +5,7 @@ import io.tributary.training.kernels.Simd;
 
 /**
  * Matmuls for generation. With few rows the time is that of fetching the weights, so these are read
- * where they lie, in their stored type.
+ * only once, in their stored type.
  */
 final class DecodingMatmuls implements Matmuls {
   private static final int FEW_ROWS = 4;
@@ -38,11 +38,11 @@ final class DecodingMatmuls implements Matmuls {
   }
 
   private static void dots(Term term, boolean accumulate, Matrix c) {
-    float[] y = new float[c.columns];
+    float[][] y = new float[c.rows][c.columns];
+    Simd.KERNELS.dots(term.a().toRows(), term.b().inPlace(), y);
     for (int row = 0; row < c.rows; row++) {
-      Simd.KERNELS.dots(term.a().row(row), term.b().inPlace(), y);
       float[] sum = accumulate ? c.row(row) : new float[c.columns];
-      Vectors.addScaled(sum, term.scale(), y);
+      Vectors.addScaled(sum, term.scale(), y[row]);
       c.put(row, sum);
     }
   }

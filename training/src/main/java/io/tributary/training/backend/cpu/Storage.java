@@ -31,13 +31,6 @@ sealed interface Storage
           source.values[NativeWindows.window(first)],
           NativeWindows.index(first),
           count);
-    } else if (from instanceof Bfloats && to instanceof Floats && Simd.available()) {
-      Simd.KERNELS.widen(
-          from.window(first),
-          NativeWindows.index(first) * Short.BYTES,
-          to.window(at),
-          NativeWindows.index(at) * Float.BYTES,
-          count);
     } else {
       from.get(first, spare, 0, count);
       to.put(at, spare, 0, count);
