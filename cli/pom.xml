@@ -123,6 +123,12 @@
       <version>0.0.21</version>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>com.networknt</groupId>
+      <artifactId>json-schema-validator</artifactId>
+      <version>2.0.8</version>
+      <scope>test</scope>
+    </dependency>
     <!-- Drivers that a site brings itself. -->
     <dependency>
       <groupId>org.postgresql</groupId>
