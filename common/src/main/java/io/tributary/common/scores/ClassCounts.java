@@ -72,7 +72,7 @@ public record ClassCounts(List<Long> counts, List<Long> ranks) {
   public ClassScores scores(List<String> names, long examples, int leastCell) {
     int classes = names.size();
     DoubleSummaryStatistics recall = new DoubleSummaryStatistics();
-    List<RankHistogram.Auc> auc = new ArrayList<>();
+    List<Auc> auc = new ArrayList<>();
     List<Ranking> rankings = new ArrayList<>();
     List<Ranking.Bin> allBins = new ArrayList<>();
     double f1 = 0;
@@ -108,12 +108,12 @@ public record ClassCounts(List<Long> counts, List<Long> ranks) {
         accuracy,
         recall.getAverage(),
         f1 / Math.max(1, occurring),
-        RankHistogram.Auc.mean(auc),
+        Auc.mean(auc),
         names.get(frequent),
         (double) counts.get(3 * frequent) / examples,
         onlyAnswer,
         Interval.wilson(accuracy, (double) examples),
-        RankHistogram.Auc.meanInterval(auc),
+        Auc.meanInterval(auc),
         mcNemarP(allRight - bothRight, counts.get(3 * frequent) - bothRight),
         calibration,
         brier == null ? null : brier * (classes - firstRanked(classes)),

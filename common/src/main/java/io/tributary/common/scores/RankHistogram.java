@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A classifier's examples by the log-odds that it gave a class: what the AUC is computed from. In
@@ -21,9 +20,6 @@ import org.jspecify.annotations.Nullable;
 public record RankHistogram(List<Long> counts) {
   /** Log-odds beyond this fall into the outer bins. */
   static final int MOST_LOG_ODDS = 32;
-
-  /** An AUC is withheld if the order within bins could move it by more. */
-  private static final double MOST_DOUBT = 0.05;
 
   /** Fewer for more classes, so that a report always fits one frame. */
   public static int bins(int classes) {
@@ -129,29 +125,6 @@ public record RankHistogram(List<Long> counts) {
     return IntStream.range(firstRanked, own.length).allMatch(c -> own[c] == 0 && others[c] == 0);
   }
 
-  /**
-   * The AUC of one class against the rest.
-   *
-   * @param doubt how far the order within bins could move it
-   */
-  record Auc(double value, double doubt, Interval interval) {
-    /** Of the {@link #mean}. It is on the safe side: as wide as if all classes erred together. */
-    static @Nullable Interval meanInterval(List<Auc> all) {
-      return mean(all) == null
-          ? null
-          : new Interval(
-              all.stream().mapToDouble(auc -> auc.interval().lower()).average().orElseThrow(),
-              all.stream().mapToDouble(auc -> auc.interval().upper()).average().orElseThrow());
-    }
-
-    /** The mean over classes; null if there is none, or if it cannot be told. */
-    static @Nullable Double mean(List<Auc> all) {
-      return all.stream().mapToDouble(Auc::doubt).average().orElse(1) > MOST_DOUBT
-          ? null
-          : all.stream().mapToDouble(Auc::value).average().orElseThrow();
-    }
-  }
-
   /** By Mann and Whitney's U: a pair within one bin counts half. */
   Auc auc(int ranked, int classes) {
     double ordered = 0;
@@ -169,14 +142,6 @@ public record RankHistogram(List<Long> counts) {
       }
     }
     double auc = ordered / cases / below;
-    return new Auc(auc, unknown / cases / below, interval(ranked, classes, auc, cases, below));
-  }
-
-  /**
-   * DeLong's interval. Where the examples do not tell the variance, it takes the largest that an
-   * AUC can have: that of a share in the smaller class.
-   */
-  private Interval interval(int ranked, int classes, double auc, double cases, double controls) {
     double casesBelow = 0;
     double controlsBelow = 0;
     double ofCases = 0;
@@ -185,17 +150,17 @@ public record RankHistogram(List<Long> counts) {
       if (place(at) / bins(classes) == ranked) {
         double others = counts.get(at + 1).doubleValue();
         double own = counts.get(at + 2).doubleValue();
-        ofCases += own * Math.pow((controlsBelow + others / 2) / controls - auc, 2);
+        ofCases += own * Math.pow((controlsBelow + others / 2) / below - auc, 2);
         ofControls += others * Math.pow(1 - (casesBelow + own / 2) / cases - auc, 2);
         controlsBelow += others;
         casesBelow += own;
       }
     }
-    double fewer = Math.min(cases, controls);
-    return fewer < RareClass.MIN_CASES || auc == 0 || auc == 1
-        ? Interval.wilson(auc, fewer)
-        : Interval.around(
-            auc, Math.sqrt(ofCases / cases / (cases - 1) + ofControls / controls / (controls - 1)));
+    return new Auc(
+        auc,
+        unknown / cases / below,
+        new Auc.Side(cases, ofCases),
+        new Auc.Side(below, ofControls));
   }
 
   /** The bins of one class. Not for a histogram {@link #ofSteps}. */
