@@ -38,7 +38,7 @@ final class CertsRevokeCommand extends AuthorityVerb {
     if (register.isInherited()) {
       err()
           .println(
-              "A coordinator of release b11c14c ignores revocations: upgrade it first. The"
+              "A coordinator of the first 0.1.0 ignores revocations: upgrade it first. The"
                   + " revocation list lacks certificates that that release issued.");
     }
     out()

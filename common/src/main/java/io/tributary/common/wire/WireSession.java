@@ -381,8 +381,10 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
     }
     Refusal refusal = Refusal.newBuilder().setCode(code).setReason(reason).build();
     outbound.write(Envelope.newBuilder().setRefusal(refusal).build());
-    boolean blameless = code == RefusalCode.REFUSAL_CODE_SHUTTING_DOWN;
-    leave((blameless ? "hung up: " : "refused the peer: ") + refusal(code, reason));
+    leave(
+        code == RefusalCode.REFUSAL_CODE_SHUTTING_DOWN
+            ? OneLine.of(reason)
+            : "refused the peer: " + refusal(code, reason));
     linger();
   }
 
