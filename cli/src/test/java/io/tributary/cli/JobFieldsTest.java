@@ -92,7 +92,7 @@ class JobFieldsTest {
       List.of(
           new Case("language model", WRITER),
           new Case("classifier", CLASSIFIER),
-          new Case("classifier", "model: {from: a/dinov2}\n" + CLASSES),
+          new Case("classifier of images", "model: {from: a/dinov2}\n" + CLASSES),
           new Case("tagger", TAGGER),
           new Case("classifier, head not solved", CLASSIFIER + TRAINED),
           new Case("tagger, head not solved", TAGGER + TRAINED),

@@ -76,6 +76,7 @@ public final class FineTuningDefaults {
     NOISY_HEAD_2(Release.E80562DA, Sites.NEWER),
     NATIVE_DECODERS(Release.E80562DA, Sites.NEWER),
     TEXT_PREFIX(Release.E80562DA, Sites.NEWER),
+    IMAGE_RATE(Release.E80562DA, Sites.ALL),
     /** The planner applies this and the next one, if no site is lost by them. */
     SITE_VALUES(Release.E80562DA, Sites.ALL),
     POOLED_CELLS(Release.E80562DA, Sites.ALL);
@@ -531,6 +532,9 @@ public final class FineTuningDefaults {
     if (!has("local.learning-rate")) {
       // At one rate, Adam changes a layer's output in proportion to its width. MiniLM's is 384.
       double rate = (model.head().perToken() ? 0.003 : 0.001) * Math.min(1, 384.0 / model.width());
+      if (readsImages && stated.takes(NewDefault.IMAGE_RATE)) {
+        rate /= 5; // at the rate of texts, the adapters make DINOv2 worse than it was
+      }
       fill("local.learning-rate", rounded(rate), why);
       fill("local.final-learning-rate", rounded(rate / 3), why);
     }
