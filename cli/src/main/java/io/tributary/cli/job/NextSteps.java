@@ -2,14 +2,12 @@ package io.tributary.cli.job;
 
 import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.Objective;
+import io.tributary.common.job.internal.ModelUse;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TableConfig;
-import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TuningRules;
-import io.tributary.common.model.VisionRules;
 import io.tributary.common.system.OperatingSystem;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.views.JobResults;
@@ -193,39 +191,7 @@ public final class NextSteps {
   }
 
   private static String use(ModelConfig config, Path models, String reading) {
-    String model = " --model " + word(shown(models));
-    if (Objective.of(config) == Objective.TOKEN_CLASSIFICATION) {
-      return "predict" + model + " --data new.txt";
-    }
-    if (config instanceof TableConfig
-        || (config instanceof TextModelConfig text && !text.head().languageModel())) {
-      return "predict"
-          + model
-          + reading
-          + " --data "
-          + (VisionRules.of(config).isPresent()
-                  || (config instanceof TableConfig table && table.image() != null)
-              ? "IMAGES"
-              : "new.csv")
-          + " --out answers.csv";
-    }
-    if (config instanceof TextModelConfig text
-        && text.base() != null
-        && (text.base().chatFormat() != null || Objective.of(text) == Objective.INFILLING)) {
-      return "generate" + model + " --chat";
-    }
-    return speaks(config, models)
-        ? "generate" + model + " --prompt \"To be, or not\""
-        : "model show" + model;
-  }
-
-  /** Whether {@code generate} can use the model as it lies there. */
-  private static boolean speaks(ModelConfig config, Path models) {
-    return config instanceof TextModelConfig text
-        && Objective.of(text) == Objective.LANGUAGE_MODEL
-        && (text.tokenizer().equals(TextModelConfig.BYTES)
-            || text.base() != null
-            || Files.exists(models.resolve(ModelDirectory.TOKENIZER_FILE)));
+    return ModelUse.command(config, Path.of(shown(models)), reading);
   }
 
   /** Seen from here, if it lies below. */

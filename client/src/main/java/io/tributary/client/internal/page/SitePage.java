@@ -40,8 +40,6 @@ import io.tributary.common.receipts.Receipt;
 import io.tributary.common.tls.SiteName;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -183,9 +181,8 @@ public final class SitePage implements PageServer.Subject {
                       .orElse(null),
               chain.last().map(any -> Cell.hash(chain.headHash().hex())).orElse(null)));
     }
-    Path finished = SiteHome.at(config.homePath()).finished();
-    List<Path> models = Files.exists(finished) ? SiteHome.newestFirst(finished, "*") : List.of();
-    return new Sheet(
+    List<Sheet.Section> sections = new ArrayList<>();
+    sections.addAll(
         List.of(
             new Sheet.Head(
                 "Site " + site,
@@ -219,16 +216,11 @@ public final class SitePage implements PageServer.Subject {
                     "Approval",
                     Look.PLAIN,
                     List.of(
-                        "This site takes every job that its policy allows. With policy.approval: steward in its file, a person approves each one here.")),
+                        "This site takes every job that its policy allows. With policy.approval: steward in its file, a person approves each one here."))));
+    sections.addAll(FinishedSections.of(SiteHome.at(config.homePath())));
+    sections.addAll(
+        List.of(
             datasetTable(storage.account(site)),
-            new Sheet.Table(
-                "Finished models",
-                List.of("run", "directory, for tributary predict --model, or model show"),
-                models.stream()
-                    .filter(model -> Files.exists(model.resolve("model.json")))
-                    .limit(SHOWN)
-                    .map(model -> row(model.getFileName(), Cell.of(model, Look.CODE)))
-                    .toList()),
             leaving(tasks.lastTerms()),
             new Sheet.Table(
                 "What was asked last",
@@ -269,6 +261,7 @@ public final class SitePage implements PageServer.Subject {
                                 run.missingRounds(),
                                 run.epsilon()))
                     .toList())));
+    return new Sheet(sections);
   }
 
   private Sheet.Table datasetTable(SpendAccount account) {

@@ -176,6 +176,11 @@ public interface ClientStorage {
   /** Holds a task of an analysis to its {@code FrozenRows}. */
   default void freeze(TaskOrder order, long rows, SitePolicy policy) throws IOException {}
 
+  /** The scores that wait for a finished model; empty if none are kept. */
+  default Optional<OwnScores> ownScores() {
+    return Optional.empty();
+  }
+
   /** What keeps the finished models; empty if none are kept. */
   default Optional<FinishedModels> finishedModels(SiteDatasets datasets, LocalTrainer trainer) {
     return Optional.empty();

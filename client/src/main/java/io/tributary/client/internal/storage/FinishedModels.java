@@ -80,6 +80,7 @@ public final class FinishedModels {
   private final SiteDatasets datasets;
   private final LocalTrainer trainer;
   private final Function<String, LocalState> states; // by run
+  private final OwnScores scores;
   private final Map<String, Wanted> wanted = new LinkedHashMap<>();
   private volatile Consumer<Path> audience = directory -> {};
 
@@ -88,8 +89,10 @@ public final class FinishedModels {
       SiteLog log,
       SiteDatasets datasets,
       LocalTrainer trainer,
-      Function<String, LocalState> states) {
+      Function<String, LocalState> states,
+      OwnScores scores) {
     this.states = states;
+    this.scores = scores;
     this.home = home;
     this.log = log;
     this.datasets = datasets;
@@ -271,6 +274,7 @@ public final class FinishedModels {
     if (ModelHistory.isKeptFor(known.job)) {
       new HistoryFile(description.digest(), history(known, round)).writeInto(directory.path());
     }
+    scores.writeBeside(directory.path(), run, description.digest());
     directory.describe(description.naming(known.job.data().classes()));
     LOG.info(
         "run={} the finished model is kept: that of round {}, {}",

@@ -74,6 +74,7 @@ public final class HomeStorage implements ClientStorage {
   private final SpendAccount account;
   private final WireLimits limits;
   private final StatementVerifier verifier;
+  private final OwnScores ownScores = new OwnScores();
   private final Map<Path, Scan> scans = new ConcurrentHashMap<>();
   private final Map<String, Outbox> privateOutboxes = new ConcurrentHashMap<>(); // by run
   private final Map<String, LocalState> states = new ConcurrentHashMap<>(); // by run
@@ -215,7 +216,12 @@ public final class HomeStorage implements ClientStorage {
 
   @Override
   public Optional<FinishedModels> finishedModels(SiteDatasets datasets, LocalTrainer trainer) {
-    return Optional.of(new FinishedModels(home, log, datasets, trainer, this::state));
+    return Optional.of(new FinishedModels(home, log, datasets, trainer, this::state, ownScores));
+  }
+
+  @Override
+  public Optional<OwnScores> ownScores() {
+    return Optional.of(ownScores);
   }
 
   @Override

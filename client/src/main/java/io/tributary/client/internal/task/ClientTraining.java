@@ -425,13 +425,13 @@ public final class ClientTraining {
     Optional<StoredResults> results = resultsOf(order);
     return new SiteReport(
         results.isEmpty()
-            ? evaluated(task, control)
-            : results.get().evaluation(order, digest(weights), () -> evaluated(task, control)),
+            ? evaluated(order, task, control)
+            : results.get().evaluation(order, digest(weights), () -> evaluated(order, task, control)),
         null,
         classes.toReport(job, datasets.policyFor(job), trainer));
   }
 
-  private LocalEvaluation evaluated(EvaluationTask task, TaskControl control) {
+  private LocalEvaluation evaluated(TaskOrder order, EvaluationTask task, TaskControl control) {
     LocalEvaluation evaluation = trainer.evaluate(task, control);
     if (!Double.isFinite(evaluation.lossTotal()) || evaluation.lossTotal() < 0) {
       throw new TaskRefusedException(
@@ -441,6 +441,14 @@ public final class ClientTraining {
     }
     if (evaluation.exampleCount() < 1) {
       throw new TaskRefusedException("this site has no validation data to evaluate a model on");
+    }
+    if (!task.job().asksStatistics()) {
+      storage
+          .ownScores()
+          .ifPresent(
+              scores ->
+                  scores.note(
+                      order.id().runId(), digest(task.weights()).hex(), task.job(), evaluation));
     }
     if (Trait.POOLED_CELLS.holdsFor(task.job())) {
       return PooledAnswers.unmasked(task, evaluation);

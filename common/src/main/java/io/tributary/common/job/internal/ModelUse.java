@@ -1,0 +1,57 @@
+package io.tributary.common.job.internal;
+
+import io.tributary.common.job.Objective;
+import io.tributary.common.model.ModelConfig;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.model.TableConfig;
+import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.model.VisionRules;
+import io.tributary.common.system.OperatingSystem;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** The first command to try with a trained model. */
+public final class ModelUse {
+  private ModelUse() {}
+
+  /**
+   * Returns it without the program's name.
+   *
+   * @param reading the options that say how new data is read, each after a space
+   */
+  public static String command(ModelConfig config, Path models, String reading) {
+    String model = " --model " + OperatingSystem.current().quote(models.toString());
+    if (Objective.of(config) == Objective.TOKEN_CLASSIFICATION) {
+      return "predict" + model + " --data new.txt";
+    }
+    if (config instanceof TableConfig
+        || (config instanceof TextModelConfig text && !text.head().languageModel())) {
+      return "predict"
+          + model
+          + reading
+          + " --data "
+          + (VisionRules.of(config).isPresent()
+                  || (config instanceof TableConfig table && table.image() != null)
+              ? "IMAGES"
+              : "new.csv")
+          + " --out answers.csv";
+    }
+    if (config instanceof TextModelConfig text
+        && text.base() != null
+        && (text.base().chatFormat() != null || Objective.of(text) == Objective.INFILLING)) {
+      return "generate" + model + " --chat";
+    }
+    return speaks(config, models)
+        ? "generate" + model + " --prompt \"To be, or not\""
+        : "model show" + model;
+  }
+
+  /** Whether {@code generate} can use the model as it lies there. */
+  private static boolean speaks(ModelConfig config, Path models) {
+    return config instanceof TextModelConfig text
+        && Objective.of(text) == Objective.LANGUAGE_MODEL
+        && (text.tokenizer().equals(TextModelConfig.BYTES)
+            || text.base() != null
+            || Files.exists(models.resolve(ModelDirectory.TOKENIZER_FILE)));
+  }
+}
