@@ -10,6 +10,8 @@ import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.page.PageServer;
 import io.tributary.common.store.ScratchDirectory;
+import io.tributary.client.internal.storage.OwnScores;
+import io.tributary.common.job.Scores;
 import io.tributary.coordinator.job.JobSummary;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -36,12 +38,37 @@ import org.slf4j.LoggerFactory;
 @Tag("slow")
 class TablesTest extends ExampleFederation {
   @Test
+  void aModelSaysThatItsJobHasNotCompleted() throws Exception {
+    federate("patients");
+    start("north", "south");
+    change("job.yaml", "rounds: 15", "rounds: 100000");
+    String config = " --config ~coordinator.yaml";
+    run(0, "job submit --job ~job.yaml" + config);
+    await("job show patients" + config, "committed");
+    run(0, "job stop patients" + config);
+    await("job show patients" + config, "stopped");
+    String models = json("job show patients" + config).at("/job/modelDirectory").asText();
+
+    for (String command : List.of("predict --data ~new.csv", "evaluate --data ~north.csv")) {
+      assertThat(run(0, command + " --model " + models))
+          .containsPattern("job patients has not completed.* after round \\d+ of 100000");
+    }
+  }
+
+  @Test
   void aTableBecomesAPredictionAtEverySite() throws Exception {
     federate("patients");
     start("north", "south");
     JobSummary summary = train();
     assertThat(summary.scores().auc()).isGreaterThan(0.8);
     Path north = finished.get("north").take();
+    OwnScores.Entry own = OwnScores.beside(north).orElseThrow();
+    JsonNode reported =
+        json("job show patients --config ~coordinator.yaml")
+            .at("/status/history/15/heldOut/sites/0");
+    assertThat(own.loss()).isEqualTo(reported.get("loss").asDouble());
+    assertThat(own.summary())
+        .contains("accuracy " + Scores.shown(reported.at("/scores/accuracy").asDouble(), null));
     String answers = run(0, "predict --explain --data ~new.csv --model " + north);
     assertThat(answers)
         .startsWith(

@@ -11,6 +11,7 @@ import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableReading;
+import io.tributary.cli.model.ModelHome;
 import io.tributary.client.predict.internal.kinds.AskedModel;
 import io.tributary.client.predict.internal.kinds.RowPredictor;
 import io.tributary.client.scoring.FittedScores;
@@ -137,6 +138,7 @@ final class EvaluateCommand extends Verb {
     Usage.require(
         answers == null || answers >= 0, "--answers is " + answers + " but must be 0 or more");
     AskedModel asked = AskedModel.at(model);
+    ModelHome.warnIfUnfinished(model, asked.description(), err());
     tables.defaultToDatasetOf(model);
     ModelConfig config = asked.description().config();
     Usage.require(

@@ -7,6 +7,7 @@ import io.tributary.cli.Verb;
 import io.tributary.cli.model.ModelPath;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.config.BoundedFile;
+import io.tributary.cli.model.ModelHome;
 import io.tributary.common.config.ThreadsVariable;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.Objective;
@@ -163,6 +164,7 @@ final class GenerateCommand extends Verb {
     ModelDescription description = new ModelDirectory(model).description();
     JobOutline.requireRoomToAnswer(description.config());
     TextModelConfig config = generative(description);
+    ModelHome.warnIfUnfinished(model, description, err());
     try (TextTokenizer words = tokenizer(description);
         KeptEngine engine =
             new KeptEngine(noCache ? DecodingEngines.uncached() : DecodingEngines.cached())) {

@@ -192,6 +192,7 @@ final class PredictCommand extends Verb {
               "warning: job %s has model.personal, and the coordinator's model has these tensors untrained: take the model under finished/ in a site's home%n",
               OneLine.of(description.run()));
     }
+    ModelHome.warnIfUnfinished(model, description, err());
     tellCaveats(asked);
     useAllCores(description.config());
     if (tags) {
