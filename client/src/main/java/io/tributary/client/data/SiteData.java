@@ -22,6 +22,8 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -46,6 +48,8 @@ public final class SiteData {
   private final Table table; // null for texts
   private final int[] rows; // of the table; null for all
   private final Map<List<Object>, TableExamples> examples = new HashMap<>(); // guarded by this
+  private final Set<DataProblem> told = new HashSet<>(); // guarded by this, like the next
+  private String toldJob = "";
 
   private final TextDataset dataset; // null for a table
   private final SiteImages images; // null for all other data
@@ -189,7 +193,12 @@ public final class SiteData {
           new TableExamples(
               table, rows(), job, takesOneClass, heldOut == null ? heldOutPatients(job) : heldOut);
       examples.put(key, known);
-      known.reading().problems().forEach(findings);
+      if (!job.name().equals(toldJob)) {
+        toldJob = job.name();
+        told.clear();
+      }
+      // A job's plan tries several forms of it, which mostly have the same problems.
+      known.reading().problems().stream().filter(told::add).forEach(findings);
     }
     return known;
   }

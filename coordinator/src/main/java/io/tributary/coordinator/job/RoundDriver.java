@@ -31,6 +31,7 @@ import io.tributary.coordinator.ledger.UploadRow;
 import io.tributary.coordinator.round.Attendance;
 import io.tributary.coordinator.round.EvaluationEvent;
 import io.tributary.coordinator.round.Recovered;
+import io.tributary.common.program.RoundProgram;
 import io.tributary.coordinator.round.RoundEffect;
 import io.tributary.coordinator.round.RoundEvent;
 import io.tributary.coordinator.round.RoundMachine;
@@ -343,16 +344,24 @@ final class RoundDriver extends Phase {
     }
   }
 
+  /** Where exchanges are numbered too, the number is not one of the job's rounds. */
+  private String numbered() {
+    return RoundProgram.of(context.spec()).logUnit().replace(' ', '-') + "=" + plan.round();
+  }
+
   private void apply(Step<RoundState, RoundEffect> step) {
     if (!step.state().label().equals(state.label())) {
-      // The progress line shows the phases that every round passes.
-      boolean usual = Set.of("collecting", "aggregating").contains(step.state().label());
+      // The progress line shows the phases that every round passes, and counts the exchanges.
+      String label = step.state().label();
+      boolean usual =
+          Set.of("collecting", "aggregating").contains(label)
+              || (label.equals("committed") && model.next().isExchange());
       Logs.at(
           LOG,
           usual ? Level.DEBUG : Level.INFO,
-          "job={} round={} attempt={} {} -> {}",
+          "job={} {} attempt={} {} -> {}",
           context.runId(),
-          plan.round(),
+          numbered(),
           step.state().attempt(),
           state.label(),
           step.state().label());
@@ -456,9 +465,9 @@ final class RoundDriver extends Phase {
         Logs.at(
             LOG,
             model.next().isExchange() ? Level.INFO : Level.WARN,
-            "job={} round={} attempt={} aborted: {}",
+            "job={} {} attempt={} aborted: {}",
             context.runId(),
-            plan.round(),
+            numbered(),
             attempt.attempt(),
             attempt.reason());
         history.aborted(model, attempt);

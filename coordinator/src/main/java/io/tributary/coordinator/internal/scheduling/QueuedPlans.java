@@ -185,7 +185,8 @@ final class QueuedPlans {
               clock,
               any ->
                   new Countdown(
-                      timer, clock == StartWait.Clock.NOTICE ? () -> tellOperator(row) : lookAgain))
+                      timer,
+                      clock == StartWait.Clock.NOTICE ? () -> tellOperator(row, soFar) : lookAgain))
           .runWhile(
               wait.running().contains(clock),
               soFar.millis.getOrDefault(clock, SiteWait.NOTICE_MILLIS));
@@ -219,8 +220,12 @@ final class QueuedPlans {
         .forEach(note -> LOG.warn("job={} {}", row.name(), note.text()));
   }
 
-  private void tellOperator(JobRow row) {
+  private void tellOperator(JobRow row, Pending soFar) {
     String reason = ledger.job(row.runId()).orElseThrow().reason();
+    if (JobViews.ASKS_SITES.equals(reason)) { // they have come, so only a new wait is news
+      Optional.ofNullable(soFar.clocks.get(StartWait.Clock.NOTICE)).ifPresent(Countdown::reset);
+      return;
+    }
     LOG.warn("job={} {}", row.name(), reason);
     audit.get().event("waits", row.name(), "Job " + row.name() + " " + reason);
   }
