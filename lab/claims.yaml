@@ -8,7 +8,7 @@
 # beside    the peer or limit. {A formula} in it becomes its median
 # ours      our own figure, written like `beside`, where `value` is the ratio. In all claims of a section, or in none
 sections:
-  - title: Fine-tuning on a CPU
+  - title: Fine-tuning and prediction on a CPU
     runs:
       - name: finetune
         seconds: 600
@@ -26,37 +26,7 @@ sections:
              ours: "{1000 / plain.float32.2.ours.tokensPerSecond} ms a token, loss {plain.float32.2.ours.loss}", beside: "{1000 / plain.float32.2.peer.tokensPerSecond} ms, loss {plain.float32.2.peer.loss}"}
           - {claim: "Generation, SmolLM2-135M-Instruct", value: generate.float32.2.timeRatio,
              ours: "{1000 / generate.float32.2.ours.tokensPerSecond} ms a token", beside: "{1000 / generate.float32.2.peer.tokensPerSecond} ms ({generate.float32.2.peer.name})"}
-    notes: |
-      Every ratio on this page is our time, memory or bytes divided by those of the peer, so **lower is better**. Steps use two threads.
-      **The peer computes in float32.** Our LoRA rows have the default precision, [int8](design/engines.md#int8), and the row in float32 below each compares equal arithmetic.
-      [The quality of the models](reference/fine-tuning-quality.md) has its own page. GPUs and bfloat16 are not measured.
 
-      The ratios depend on the processor. The table of classifiers is from a Xeon without VNNI, where int8 gains little.
-
-      ## Method
-
-      ```
-      python3.12 -m venv peers && peers/bin/pip install -r lab/peers/requirements.txt
-      export TRIBUTARY_PEER_PYTHON=$PWD/peers/bin/python
-      ./tributary bench finetune      # also one thread, and bfloat16
-      ./tributary bench predict
-      ./tributary bench federation
-      ./tributary bench all --report  # writes this page; --only RUN measures one run again
-      ```
-
-      - [lab/claims.yaml](../lab/claims.yaml) has each run's command, and this text. The speed of a shared machine varies by a third, so compare only within a row.
-      - **Steps.** The peer and each of our precisions are processes that take turns on the same batches, after two turns of warm-up. So all our precisions are divided by the same time.
-        The texts are Shakespeare's speeches, and padding is not counted. A classifier learns which play a speech is from. The images are 98 sketches of PACS (Li et al., 2017; `--images DIR`), which each step decodes, and neither side crops; a patch counts as a token.
-        LoRA has rank 8 on all linear layers. We compute a prefix that conversations share only once.
-      - **Losses** are validation losses after the last turn, ours on the exact base. The peer starts from our A and head. Where layers share one A, as our query, key and value do, it ties its copies.
-        With DP-SGD each side draws its own noise, so those losses differ by chance.
-      - **The peer** gets SDPA, fused AdamW, batches grouped by length, no logits for a prompt, no dropout, and tcmalloc where it is installed.
-        It trains both with and without `torch.compile` on its blocks, and the faster counts, with the memory of the uncompiled one; a row names the compiler if it won. Compiling is not timed. If it fails, as without a C++ compiler, the output says so.
-        Opacus computes a batch of 64 in four parts of similar length. Generation is a prompt and 32 greedy tokens; the peer has no adapter to compute.
-      - **Memory** is the peak of resident memory. A spread is the smallest and the largest value, with the number of values.
-
-  - title: Classifiers, prediction and a whole job
-    runs:
       - name: texts
         seconds: 250
         command: ./tributary bench finetune --workloads texts,dp-sgd --threads 2 --precision auto --turns <3|1 --eager-only> --output json
@@ -91,6 +61,10 @@ sections:
              ours: "{1000 / ours.textsPerSecond} ms a text", beside: "{1000 / transformers.textsPerSecond} ms ({transformers.name})"}
           - {claim: "… beside ONNX Runtime", value: onnxRuntime.textsPerSecond / ours.textsPerSecond,
              ours: "{1000 / ours.textsPerSecond} ms a text", beside: "{1000 / onnxRuntime.textsPerSecond} ms ({onnxRuntime.name})"}
+          - {claim: "… beside the plain base in transformers", value: plainTransformers.textsPerSecond / ours.textsPerSecond,
+             ours: "{1000 / ours.textsPerSecond} ms a text", beside: "{1000 / plainTransformers.textsPerSecond} ms"}
+          - {claim: "… beside the plain base in ONNX Runtime", value: plainOnnxRuntime.textsPerSecond / ours.textsPerSecond,
+             ours: "{1000 / ours.textsPerSecond} ms a text", beside: "{1000 / plainOnnxRuntime.textsPerSecond} ms"}
 
       - name: full
         seconds: 200
@@ -105,7 +79,7 @@ sections:
         seconds: 300
         command: ./tributary bench federation --rounds <3|1> --output json
         claims:
-          - {claim: "The default job, MiniLM, two sites", value: ours.seconds / peer.seconds,
+          - {claim: "A classifier's default job, MiniLM, two sites", value: ours.seconds / peer.seconds,
              ours: "{ours.seconds} s, test accuracy {ours.accuracy}", beside: "{peer.seconds} s, test accuracy {peer.accuracy} ({peer.name} with PEFT)"}
           - {claim: "… in float32", value: float32.seconds / peer.seconds,
              ours: "{float32.seconds} s, test accuracy {float32.accuracy}", beside: "{peer.seconds} s, test accuracy {peer.accuracy}"}
@@ -113,13 +87,58 @@ sections:
              ours: "{ours.peakBytes / 1e6} MB", beside: "{peer.peakBytes / 1e6} MB"}
           - {claim: "… bytes that the sites send (and receive, for us with the base model)", value: ours.upBytes / peer.upBytes,
              ours: "{ours.upBytes / 1e6} MB ({ours.downBytes / 1e6})", beside: "{peer.upBytes / 1e6} MB ({peer.downBytes / 1e6})"}
+
+      - name: answers
+        seconds: 1500
+        command: >-
+          ./tributary bench federation --sites "$(ls "$PROMPTS"/sites/*.jsonl | paste -sd,)" --test "$PROMPTS/test.jsonl" <|--rounds 1> --out "$OUT" --output json
+          && ./tributary bench predict --model "$OUT/coordinator/home/runs/bench/models" --texts "$PROMPTS/test.jsonl" --turns 1 --output json
+        claims:
+          - {claim: "A language model's default job, SmolLM2-135M-Instruct, three sites", value: 0.ours.seconds / 0.peer.seconds,
+             ours: "{0.ours.seconds} s, right answers {0.ours.accuracy}", beside: "{0.peer.seconds} s, right answers {0.peer.accuracy} ({0.peer.name} with PEFT)"}
+          - {claim: "… memory of all processes", value: 0.ours.peakBytes / 0.peer.peakBytes,
+             ours: "{0.ours.peakBytes / 1e6} MB", beside: "{0.peer.peakBytes / 1e6} MB"}
+          - {claim: "Answering a file of prompts with that model", value: 1.ours.seconds / 1.transformers.seconds,
+             ours: "{1.ours.seconds} s for {1.prompts} prompts", beside: "{1.transformers.seconds} s, {1.transformers.same} equal answers ({1.transformers.name})"}
+          - {claim: "… beside llama.cpp's server in f16", value: 1.ours.seconds / 1.llamaCpp.seconds,
+             ours: "{1.ours.seconds} s", beside: "{1.llamaCpp.seconds} s, {1.llamaCpp.same} equal answers"}
     notes: |
+      Every ratio on this page is our time, memory or bytes divided by those of the peer, so **lower is better**. Steps use two threads.
+      **The peer computes in float32.** Our LoRA rows have the default precision, [int8](design/engines.md#int8), and the row in float32 below each compares equal arithmetic.
+      [The quality of the models](reference/fine-tuning-quality.md) has its own page. GPUs and bfloat16 are not measured.
+
+      The ratios depend on the processor. This one has no VNNI, so int8 gains less here than on others.
+
+      ## Method
+
+      ```
+      python3.12 -m venv peers && peers/bin/pip install -r lab/peers/requirements.txt
+      micromamba create -p ./llama -c conda-forge llama.cpp=9222
+      export TRIBUTARY_PEER_PYTHON=$PWD/peers/bin/python PATH=$PATH:$PWD/llama/bin
+      ./tributary bench finetune      # also one thread, and bfloat16
+      ./tributary bench predict
+      ./tributary bench federation
+      ./tributary bench all --report  # writes this page; --only RUN measures one run again
+      ```
+
+      - [lab/claims.yaml](../lab/claims.yaml) has each run's command, and this text. The speed of a shared machine varies by a third, so compare only within a row.
+      - **Steps.** The peer and each of our precisions are processes that take turns on the same batches, after two turns of warm-up. So all our precisions are divided by the same time.
+        The texts are Shakespeare's speeches, and padding is not counted. A classifier learns which play a speech is from. The images are 98 sketches of PACS (Li et al., 2017; `--images DIR`), which each step decodes, and neither side crops; a patch counts as a token.
+        LoRA has rank 8 on all linear layers. We compute a prefix that conversations share only once.
+      - **Losses** are validation losses after the last turn, ours on the exact base. The peer starts from our A and head. Where layers share one A, as our query, key and value do, it ties its copies.
+        With DP-SGD each side draws its own noise, so those losses differ by chance.
+      - **The peer** gets SDPA, fused AdamW, batches grouped by length, no logits for a prompt, no dropout, and tcmalloc where it is installed.
+        It trains both with and without `torch.compile` on its blocks, and the faster counts, with the memory of the uncompiled one; a row names the compiler if it won. Compiling is not timed. If it fails, as without a C++ compiler, the output says so.
+        Opacus computes a batch of 64 in four parts of similar length. Generation is a prompt and 32 greedy tokens; the peer has no adapter to compute.
+      - **Memory** is the peak of resident memory. A spread is the smallest and the largest value, with the number of values.
       - **Prediction** classifies Shakespeare's short speeches in float32, with tokenizing, by turns after one turn of warm-up. We call the Java API, and compute the adapters apart from the base.
-        The peers run [our export](how-to/predicting.md#in-onnx-runtime) in sorted batches of 32. It has the adapters merged, but **a seventh block for [the pooling](reference/pretrained.md#pooling)**, which costs the peers a sixth more arithmetic. ONNX Runtime has its default optimizations, and no quantization.
-      - **The whole job** learns which of three plays a speech is from. Each site has a third of the speeches, and the last third is the test set.
+        The peers run [our export](how-to/predicting.md#in-onnx-runtime) in sorted batches of 32. It has the adapters merged, but **a seventh block for [the pooling](reference/pretrained.md#pooling)**, where the base has six. So they also run the plain base, which has neither that block nor our answers. ONNX Runtime has its default optimizations, and no quantization.
+      - **The classifier's job** learns which of three plays a speech is from. Each site has a third of the speeches, and the last third is the test set.
         It counts from the start of the server to the end of the last process, with one thread a site and validation after each round. Ours solves its head, has mutual TLS, writes its ledger, and sends the base model.
         Flower trains its head with the adapters, for as many epochs, at our first learning rate. It has no TLS, finds the base model on disk, and keeps it loaded between rounds (`start_client`). It is not compiled, since compiling would count here.
         It has our first weights and validation sets, but draws its own batches. It does not tie its copies of A, so its updates are larger, but our sites also send the head's sums.
+      - **The language model's job** is the README's, on [the task `commands`](reference/fine-tuning-quality.md#method) (`--prompts DIR`). It is timed like the classifier's, so its three sites share two cores. Flower takes the same [balanced rounds](design/balanced-rounds.md), and keeps its last model. A right answer equals the test set's exactly.
+      - **Answering** is greedy, up to 200 tokens, and timed after a turn of 16 prompts. The peers get the merged export. Transformers takes sorted batches of 50 in float32, and llama.cpp has 32 slots, which keep the prompts' common beginning.
 
   - title: Small models without a pretrained base
     runs:
