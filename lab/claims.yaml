@@ -89,7 +89,7 @@ sections:
              ours: "{ours.upBytes / 1e6} MB ({ours.downBytes / 1e6})", beside: "{peer.upBytes / 1e6} MB ({peer.downBytes / 1e6})"}
 
       - name: answers
-        seconds: 1500
+        seconds: 1900
         command: >-
           ./tributary bench federation --sites "$(ls "$PROMPTS"/sites/*.jsonl | paste -sd,)" --test "$PROMPTS/test.jsonl" <|--rounds 1> --out "$OUT" --output json
           && ./tributary bench predict --model "$OUT/coordinator/home/runs/bench/models" --texts "$PROMPTS/test.jsonl" --turns 1 --output json
@@ -123,10 +123,10 @@ sections:
 
       - [lab/claims.yaml](../lab/claims.yaml) has each run's command, and this text. The speed of a shared machine varies by a third, so compare only within a row.
       - **Steps.** The peer and each of our precisions are processes that take turns on the same batches, after two turns of warm-up. So all our precisions are divided by the same time.
-        The texts are Shakespeare's speeches, and padding is not counted. A classifier learns which play a speech is from. The images are 98 sketches of PACS (Li et al., 2017; `--images DIR`), which each step decodes, and neither side crops; a patch counts as a token.
+        The texts are Shakespeare's speeches, and padding is not counted. A classifier learns which play a speech is from. The images are 112 sketches of PACS (Li et al., 2017; `--images DIR`), which each step decodes, and neither side crops; a patch counts as a token.
         LoRA has rank 8 on all linear layers. We compute a prefix that conversations share only once.
       - **Losses** are validation losses after the last turn, ours on the exact base. The peer starts from our A and head. Where layers share one A, as our query, key and value do, it ties its copies.
-        With DP-SGD each side draws its own noise, so those losses differ by chance.
+        With DP-SGD each side draws its own noise, so those losses differ by chance. The images' steps have a rate of 0.001, at which training is erratic: [whole jobs](reference/fine-tuning-quality.md#int8-costs-no-quality) lose nothing by int8.
       - **The peer** gets SDPA, fused AdamW, batches grouped by length, no logits for a prompt, no dropout, and tcmalloc where it is installed.
         It trains both with and without `torch.compile` on its blocks, and the faster counts, with the memory of the uncompiled one; a row names the compiler if it won. Compiling is not timed. If it fails, as without a C++ compiler, the output says so.
         Opacus computes a batch of 64 in four parts of similar length. Generation is a prompt and 32 greedy tokens; the peer has no adapter to compute.
@@ -138,7 +138,7 @@ sections:
         Flower trains its head with the adapters, for as many epochs, at our first learning rate. It has no TLS, finds the base model on disk, and keeps it loaded between rounds (`start_client`). It is not compiled, since compiling would count here.
         It has our first weights and validation sets, but draws its own batches. It does not tie its copies of A, so its updates are larger, but our sites also send the head's sums.
       - **The language model's job** is the README's, on [the task `commands`](reference/fine-tuning-quality.md#method) (`--prompts DIR`). It is timed like the classifier's, so its three sites share two cores. Flower takes the same [balanced rounds](design/balanced-rounds.md), and keeps its last model. A right answer equals the test set's exactly.
-      - **Answering** is greedy, up to 200 tokens, and timed after a turn of 16 prompts. The peers get the merged export. Transformers takes sorted batches of 50 in float32, and llama.cpp has 32 slots, which keep the prompts' common beginning.
+      - **Answering** is greedy, up to 200 tokens, and timed after a turn of 16 prompts. The peers get the merged export. Transformers takes sorted batches of 50 in float32, and llama.cpp has 32 slots, which keep the prompts' common beginning. **conda-forge's build of it uses no AVX**, so one that is built for the processor would be far faster; that was not measured.
 
   - title: Small models without a pretrained base
     runs:
