@@ -1,0 +1,70 @@
+package io.tributary.cli.manual;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.nio.file.Files;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What the README repeats agrees with the page that has it first. */
+class ReadmeTest {
+  private static final String QUALITY = "reference/fine-tuning-quality.md";
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      value = {
+        "77 intents of; " + QUALITY + "; `banking77`",
+        "sentiment of reviews; " + QUALITY + "; `reviews`",
+        "images of 7 classes; " + QUALITY + "; `pacs`",
+        "named entities, 5; " + QUALITY + "; `entities`",
+        "commands answered; " + QUALITY + "; (federated, in|largest site alone|pooled PEFT)",
+        "hospital readmissions; " + QUALITY + "; `readmission`",
+        "A language model's whole job; benchmarks.md; A language model's default job",
+        "a small classifier's whole job; benchmarks.md; A classifier's default job"
+      })
+  void eachFigureIsTheRoundedOneOfItsRow(String phrase, String page, String row)
+      throws IOException {
+    String line = readme().lines().filter(each -> each.contains(phrase)).findFirst().orElseThrow();
+    List<BigDecimal> copies = numbers(line.substring(line.indexOf(phrase) + phrase.length()));
+    List<BigDecimal> originals =
+        numbers(
+            String.join(
+                " ",
+                Manual.matches(
+                    "(?m)^\\| (" + row + ".*)", Files.readString(Manual.DOCS.resolve(page)))));
+    assertThat(copies).hasSizeGreaterThan(1);
+    for (BigDecimal copy : copies) {
+      BigDecimal half = copy.ulp().multiply(new BigDecimal("0.5"));
+      assertThat(originals)
+          .as("%s in the README", copy)
+          .anyMatch(original -> original.subtract(copy).abs().compareTo(half) <= 0);
+    }
+  }
+
+  @Test
+  void theFirstJobHasTheCommandsAndTheAnswerOfTheTutorial() throws IOException {
+    String tutorial = Files.readString(Manual.DOCS.resolve("tutorials/fine-tune-a-model.md"));
+    List<String> lines =
+        Manual.matches("(?s)```(?:sh|text)\n(.*?)```", readme()).stream()
+            .flatMap(String::lines)
+            .map(line -> line.replace("./tributary", "tributary"))
+            .map(line -> line.replace("examples/assistant/", ""))
+            .toList();
+    assertThat(lines).hasSize(3);
+    assertThat(tutorial).contains(lines);
+  }
+
+  private static String readme() throws IOException {
+    return Files.readString(Manual.ROOT.resolve("README.md"));
+  }
+
+  /** A single digit counts sites or classes, and is no figure. */
+  private static List<BigDecimal> numbers(String text) {
+    return Manual.matches("(\\d+\\.\\d+|\\d\\d+)", text).stream().map(BigDecimal::new).toList();
+  }
+}
