@@ -36,7 +36,8 @@ enum FileSchema {
        tls: {certificate: site.pem, key: site-key.pem, ca: ca.pem}}
       """,
       "site-file.md coordinator-file.md"),
-  COORDINATOR(CoordinatorConfig.class, "{home: home, tls: {directory: pki}}", "coordinator-file.md");
+  COORDINATOR(
+      CoordinatorConfig.class, "{home: home, tls: {directory: pki}}", "coordinator-file.md");
 
   private final Class<?> type;
   private final String shortestFile;

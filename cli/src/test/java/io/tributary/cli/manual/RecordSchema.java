@@ -24,8 +24,10 @@ import java.util.stream.Stream;
  * not know that a kind's parameters stand beside its name, nor our short forms.
  */
 final class RecordSchema {
-  private static final Set<Class<?>> WHOLE = Set.of(int.class, Integer.class, long.class, Long.class);
-  private static final Set<Class<?>> REAL = Set.of(double.class, Double.class, float.class, Float.class);
+  private static final Set<Class<?>> WHOLE =
+      Set.of(int.class, Integer.class, long.class, Long.class);
+  private static final Set<Class<?>> REAL =
+      Set.of(double.class, Double.class, float.class, Float.class);
 
   private RecordSchema() {}
 

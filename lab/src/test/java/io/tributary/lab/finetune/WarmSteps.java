@@ -116,10 +116,18 @@ public final class WarmSteps {
     calls.put("dot", () -> kernels.dot(x, y, VALUES));
     calls.put(
         "dots of float32",
-        () -> kernels.dots(new float[][] {x}, new NativeRows(memory, 0, 4 * VALUES, 4, false), new float[][] {y}));
+        () ->
+            kernels.dots(
+                new float[][] {x},
+                new NativeRows(memory, 0, 4 * VALUES, 4, false),
+                new float[][] {y}));
     calls.put(
         "dots of bfloat16",
-        () -> kernels.dots(new float[][] {x}, new NativeRows(memory, 0, 2 * VALUES, 4, true), new float[][] {y}));
+        () ->
+            kernels.dots(
+                new float[][] {x},
+                new NativeRows(memory, 0, 2 * VALUES, 4, true),
+                new float[][] {y}));
     calls.put("exp", () -> kernels.exp(x, 0, -1, VALUES));
     calls.put("rotate", () -> kernels.rotate(x, 0, y, 1));
     calls.put("shiftAndScale", () -> kernels.shiftAndScale(x, 0, 1, VALUES));

@@ -426,7 +426,9 @@ public final class ClientTraining {
     return new SiteReport(
         results.isEmpty()
             ? evaluated(order, task, control)
-            : results.get().evaluation(order, digest(weights), () -> evaluated(order, task, control)),
+            : results
+                .get()
+                .evaluation(order, digest(weights), () -> evaluated(order, task, control)),
         null,
         classes.toReport(job, datasets.policyFor(job), trainer));
   }
