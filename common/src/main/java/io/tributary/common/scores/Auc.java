@@ -31,13 +31,30 @@ record Auc(double value, double doubt, Side cases, Side controls) {
   }
 
   /**
-   * Of the {@link #mean}; for one class, it is DeLong's. Where the examples do not tell the
-   * variance, it takes the largest that an AUC can have: that of a share.
+   * DeLong's interval. Where the examples do not tell the variance, it takes the largest that an
+   * AUC can have: that of a share in the smaller class.
    */
+  private Interval interval() {
+    double fewer = Math.min(cases.count, controls.count);
+    return fewer < RareClass.MIN_CASES || value == 0 || value == 1
+        ? Interval.wilson(value, fewer)
+        : Interval.around(value, Math.sqrt(cases.variance(value) + controls.variance(value)));
+  }
+
+  /** An interval of the {@link #mean} that is as wide as if all classes erred together. */
+  static @Nullable Interval meanOfIntervals(List<Auc> all) {
+    return mean(all) == null
+        ? null
+        : new Interval(
+            average(all, auc -> auc.interval().lower()),
+            average(all, auc -> auc.interval().upper()));
+  }
+
+  /** A narrower one, by a bound on the mean's variance. */
   static @Nullable Interval meanInterval(List<Auc> all) {
     Double mean = mean(all);
-    if (mean == null) {
-      return null;
+    if (mean == null || all.size() == 1) {
+      return meanOfIntervals(all);
     }
     // No two classes share a case, so their cases' errors average out. Their controls' need not.
     double inverseCount =
@@ -54,7 +71,7 @@ record Auc(double value, double doubt, Side cases, Side controls) {
             + average(all, auc -> Math.sqrt(auc.controls.variance(mean)));
     double error = Math.min(allTogether, casesApart);
     // A mean near 1 is skewed, so it gets the interval of a share with that error.
-    return all.size() == 1 || error == 0
+    return error == 0
         ? Interval.around(mean, error)
         : Interval.wilson(mean, mean * (1 - mean) / (error * error));
   }

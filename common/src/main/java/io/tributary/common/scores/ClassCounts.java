@@ -3,9 +3,11 @@ package io.tributary.common.scores;
 import java.util.ArrayList;
 import java.util.DoubleSummaryStatistics;
 import java.util.List;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.apache.commons.math3.special.Beta;
 import org.apache.commons.math3.special.Erf;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A classifier's answers, laid out as in {@code AnswerSums}. With ranks, the steps of probability
@@ -65,11 +67,22 @@ public record ClassCounts(List<Long> counts, List<Long> ranks) {
 
   /** What follows for so many examples of these classes. */
   public ClassScores scores(List<String> names, long examples) {
-    return scores(names, examples, 1);
+    return scores(names, examples, 1, Auc::meanInterval);
   }
 
-  /** The same, with no calibration group or count at a threshold below the least cell. */
-  public ClassScores scores(List<String> names, long examples, int leastCell) {
+  /**
+   * The same, with no calibration group or count at a threshold below the least cell. Trees' scores
+   * are part of their result's digest, so they keep the AUC's wider interval.
+   */
+  public ClassScores scoresOfTrees(List<String> names, long examples, int leastCell) {
+    return scores(names, examples, leastCell, Auc::meanOfIntervals);
+  }
+
+  private ClassScores scores(
+      List<String> names,
+      long examples,
+      int leastCell,
+      Function<List<Auc>, @Nullable Interval> aucInterval) {
     int classes = names.size();
     DoubleSummaryStatistics recall = new DoubleSummaryStatistics();
     List<Auc> auc = new ArrayList<>();
@@ -113,7 +126,7 @@ public record ClassCounts(List<Long> counts, List<Long> ranks) {
         (double) counts.get(3 * frequent) / examples,
         onlyAnswer,
         Interval.wilson(accuracy, (double) examples),
-        Auc.meanInterval(auc),
+        aucInterval.apply(auc),
         mcNemarP(allRight - bothRight, counts.get(3 * frequent) - bothRight),
         calibration,
         brier == null ? null : brier * (classes - firstRanked(classes)),

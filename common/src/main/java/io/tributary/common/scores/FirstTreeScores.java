@@ -17,7 +17,7 @@ public final class FirstTreeScores {
   /** What follows from the counts of {@link DenseCounts}. */
   public static ClassScores of(
       ClassCounts counts, List<String> classes, long examples, int leastCell) {
-    ClassScores all = counts.scores(classes, examples);
+    ClassScores all = counts.scoresOfTrees(classes, examples, 1);
     return new ClassScores(
         examples,
         all.accuracy(),

@@ -51,7 +51,7 @@ final class ValidationSums {
     return new BoostedTrees.Validation(
         plan.hasFirstFormat
             ? FirstTreeScores.of(counts, plan.classes, rows, leastCell)
-            : counts.scores(plan.classes, rows, leastCell),
+            : counts.scoresOfTrees(plan.classes, rows, leastCell),
         null);
   }
 
