@@ -290,7 +290,6 @@ final class ClientTasksResumeTest {
     assertThat(trainer.awaitStart()).isTrue();
 
     byte[] next = TestJobs.bytes(TestJobs.weights(2));
-    trainer.held(new CountDownLatch(0));
     peer.give(FakeCoordinator.evaluate(1), job, next);
     var report = peer.expect(MessageCase.EVALUATION_REPORT).getEvaluationReport();
 
