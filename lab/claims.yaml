@@ -85,7 +85,7 @@ sections:
              ours: "{float32.seconds} s, test accuracy {float32.accuracy}", beside: "{peer.seconds} s, test accuracy {peer.accuracy}"}
           - {claim: "… memory of all processes", value: ours.peakBytes / peer.peakBytes,
              ours: "{ours.peakBytes / 1e6} MB", beside: "{peer.peakBytes / 1e6} MB"}
-          - {claim: "… bytes that the sites send (and receive, for us with the base model)", value: ours.upBytes / peer.upBytes,
+          - {claim: "… bytes that the sites send; in brackets what they receive, which for us includes the base model", value: ours.upBytes / peer.upBytes,
              ours: "{ours.upBytes / 1e6} MB ({ours.downBytes / 1e6})", beside: "{peer.upBytes / 1e6} MB ({peer.downBytes / 1e6})"}
 
       - name: answers
@@ -100,11 +100,11 @@ sections:
              ours: "{0.ours.peakBytes / 1e6} MB", beside: "{0.peer.peakBytes / 1e6} MB"}
           - {claim: "Answering a file of prompts with that model", value: 1.ours.seconds / 1.transformers.seconds,
              ours: "{1.ours.seconds} s for {1.prompts} prompts", beside: "{1.transformers.seconds} s, {1.transformers.same} equal answers ({1.transformers.name})"}
-          - {claim: "… beside llama.cpp's server in f16", value: 1.ours.seconds / 1.llamaCpp.seconds,
+          - {claim: "… beside llama.cpp's server in f16, in a build without AVX", value: 1.ours.seconds / 1.llamaCpp.seconds,
              ours: "{1.ours.seconds} s", beside: "{1.llamaCpp.seconds} s, {1.llamaCpp.same} equal answers"}
     notes: |
       Every ratio on this page is our time, memory or bytes divided by those of the peer, so **lower is better**. Steps use two threads.
-      **The peer computes in float32.** Our LoRA rows have the default precision, [int8](design/engines.md#int8), and the row in float32 below each compares equal arithmetic.
+      **The peer computes in float32.** Our LoRA rows have the default precision, [int8](design/engines.md#int8), and a row in float32 compares equal arithmetic.
       [The quality of the models](reference/fine-tuning-quality.md) has its own page. GPUs and bfloat16 are not measured.
 
       The ratios depend on the processor. This one has no VNNI, so int8 gains less here than on others.
@@ -137,7 +137,7 @@ sections:
         It counts from the start of the server to the end of the last process, with one thread a site and validation after each round. Ours solves its head, has mutual TLS, writes its ledger, and sends the base model.
         Flower trains its head with the adapters, for as many epochs, at our first learning rate. It has no TLS, finds the base model on disk, and keeps it loaded between rounds (`start_client`). It is not compiled, since compiling would count here.
         It has our first weights and validation sets, but draws its own batches. It does not tie its copies of A, so its updates are larger, but our sites also send the head's sums.
-      - **The language model's job** is the README's, on [the task `commands`](reference/fine-tuning-quality.md#method) (`--prompts DIR`). It is timed like the classifier's, so its three sites share two cores. Flower takes the same [balanced rounds](design/balanced-rounds.md), and keeps its last model. A right answer equals the test set's exactly.
+      - **The language model's job** has the README's two lines, on [the task `commands`](reference/fine-tuning-quality.md#method) (`--prompts DIR`). It is timed like the classifier's, so its three sites share two cores. Flower takes the same [balanced rounds](design/balanced-rounds.md), and keeps its last model. A right answer equals the test set's exactly. The quality page's share is from a simulation, and 180 answers leave each share uncertain by about 0.04.
       - **Answering** is greedy, up to 200 tokens, and timed after a turn of 16 prompts. The peers get the merged export. Transformers takes sorted batches of 50 in float32, and llama.cpp has 32 slots, which keep the prompts' common beginning. **conda-forge's build of it uses no AVX**, so one that is built for the processor would be far faster; that was not measured.
 
   - title: Small models without a pretrained base

@@ -163,9 +163,7 @@ public final class FineTuningDemo extends Demo<FineTuningResult> {
 
   private void sayOwnTexts() {
     say("%nTo fine-tune on your own texts (docs/how-to/fine-tuning.md), write job.yaml:");
-    say(
-        "  name: mine%n  model: {from: %s, tuning: {kind: lora}}",
-        pretrainedModel().name());
+    say("  name: mine%n  model: {from: %s, tuning: {kind: lora}}", pretrainedModel().name());
     say("Put one text file for each site into sites/, and run:");
     say("  %s simulate --job job.yaml --data sites --out run", NextSteps.command());
     say("  %s generate --model run --prompt \"Dear colleague\"", NextSteps.command());
