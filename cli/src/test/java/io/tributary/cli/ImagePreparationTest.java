@@ -72,7 +72,10 @@ class ImagePreparationTest {
             Caller.CAPABILITIES.stream().filter(each -> !each.equals(Caller.VISION_2)).toList());
     assertThat(older.objection(today).orElseThrow()).contains("data.whole-image");
     Submission submission = Submission.read(withFallbacks(file, today).toJson(), "it");
-    JobSpec earlier = submission.fallbacks().get(0);
+    // The first is the job of 0.3.0, which differs only in its rate, for stewards who approved it.
+    assertThat(submission.fallbacks().get(0).local().learningRate())
+        .isCloseTo(5 * today.local().learningRate(), within(1e-12));
+    JobSpec earlier = submission.fallbacks().get(1);
     assertThat(older.objection(earlier)).isEmpty();
     String newerKey = "(whole|window|patient)[\\w-]*\":";
     assertThat(today.toJson()).asString().containsPattern(newerKey);
