@@ -51,7 +51,7 @@ class RankingTest {
       Arrays.stream(others).forEach(p -> counter.add(0, new double[] {1 - p, p}));
       AnswerSums sums = counter.sums();
       return new ClassCounts(sums.counts(), ranks ? sums.ranks() : List.of())
-          .scores(NAMES, count(), leastCell);
+          .scoresOfTrees(NAMES, count(), leastCell);
     }
 
     Ranking exact() {
