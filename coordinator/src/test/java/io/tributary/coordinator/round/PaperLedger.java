@@ -67,8 +67,9 @@ final class PaperLedger {
       tasks = new TreeMap<>(replace.tasks());
     } else if (effect instanceof RefuseTask refuse) {
       require(phase == Phase.OPEN && refuse.attempt() == attempt, effect);
+      // As in the real ledger, the reason tells an ejection from a failed check.
       tasks.computeIfPresent(
-          refuse.site(), (site, task) -> task.with(new SiteState.Refused(refuse.reason())));
+          refuse.site(), (site, task) -> task.with(SiteState.Refused.ofOlderRow(refuse.reason())));
     } else if (effect instanceof CloseAttempt close) {
       require(phase == Phase.OPEN && close.attempt() == attempt, effect);
       close
