@@ -1,4 +1,4 @@
-# What `tributary demo` runs without a hub: the same roles train a byte-level model from scratch.
+# What `tributary demo` runs without a hub: four Shakespeare roles train a byte-level model from scratch.
 name: demo
 seed: 42
 rounds: 6

@@ -1,21 +1,17 @@
-# What `tributary demo` runs: four Shakespeare roles fine-tune a pretrained model with LoRA.
+# What `tributary demo` runs: four departments of a clinic fine-tune one assistant with LoRA.
 name: demo
 seed: 42
-rounds: 4
+rounds: 7
+keep: best
 model:
   from: HuggingFaceTB/SmolLM2-135M-Instruct
   revision: 12fd25f77366fa6b3b4b768ec3050bf629380bac
-  context-length: 64
   tuning: {kind: lora}
-data:
-  held-out-share: 0.015           # the validation set; small, because every round evaluates it
-local:
-  optimizer: adamw
-  learning-rate: 0.002
-  final-learning-rate: 0.0005
-  gradient-clipping-norm: 1.0
+local:                            # few steps at a high rate, so that the demo is short
+  learning-rate: 0.004
+  final-learning-rate: 0.0015
   batch-size: 2
-  steps: 6
+  steps: 3
 round:
   cohort: 4
   quorum: 3                       # a round closes without the site that is killed

@@ -80,6 +80,12 @@ def ten_sites(data: Path) -> Study:
     return replace(banking77(data), sites={file.stem: read(file) for file in found(data, "banking77/ten-sites/*.csv")})
 
 
+def fewer_rows(one_in: int, data: Path) -> Study:
+    """Each of the ten sites keeps a random share of its rows."""
+    whole = ten_sites(data)
+    return replace(whole, sites={name: shuffled(records)[::one_in] for name, records in whole.sites.items()})
+
+
 def reviews(data: Path, kind: type[Texts] = Texts) -> Study:
     files = found(data, "sentiment/*.csv")
     task = kind(MINILM, files)
@@ -150,6 +156,8 @@ def answered(kind: type[Documents], name: str, data: Path) -> Study:
 SUITE: dict[str, Callable[[Path], Study]] = {
     "banking77": banking77,
     "ten-sites": ten_sites,
+    "ten-sites-half": partial(fewer_rows, 2),
+    "ten-sites-quarter": partial(fewer_rows, 4),
     "reviews": reviews,
     "entities": entities,
     "medquad": medquad,

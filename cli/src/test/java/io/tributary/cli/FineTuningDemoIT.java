@@ -10,6 +10,7 @@ import io.tributary.common.store.Json;
 import io.tributary.training.hub.Hub;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -78,6 +79,10 @@ class FineTuningDemoIT {
     assertThat(result.get("pretrained").asBoolean()).isTrue();
     assertThat(result.get("model")).isEqualTo(model.get("from"));
     assertThat(result.get("lossBefore").asDouble()).as("far below chance").isLessThan(6);
+    assertThat(directory.resolve("out"))
+        .content()
+        .contains("invented", "Right answers: 0 of 4 before, 4 after.");
+    assertThat(result.get("textAfter").asText()).as("the killed site's").contains("Willow garage");
     Assumptions.assumeTrue(
         System.getProperty("os.arch").matches("amd64|x86_64"), "the vector kernels need x86-64");
     try (Stream<Path> sites = Files.list(home.resolve("sites"))) {
@@ -94,6 +99,7 @@ class FineTuningDemoIT {
         new ProcessBuilder(
             System.getProperty("tributary.dist") + "/bin/tributary", "demo", "--output", "json");
     demo.command().addAll(List.of(options));
+    demo.environment().put("TRIBUTARY_CACHE", directory.resolve("own-cache").toString());
     demo.environment().putAll(environment);
     Process process = demo.redirectErrorStream(true).redirectOutput(out.toFile()).start();
     try {
@@ -111,6 +117,20 @@ class FineTuningDemoIT {
     assertThat(result.get("lossAfter").asDouble()).isLessThan(result.get("lossBefore").asDouble());
     assertThat(result.get("textAfter")).isNotEqualTo(result.get("textBefore"));
     assertThat(result.get("seconds").asDouble()).isPositive();
+    List<String> lines = said.lines().toList();
+    assertThat(answerOf(lines.get(lines.size() - 2), environment))
+        .contains(result.get("pretrained").asBoolean() ? "Willow garage" : "Good morrow");
     return result;
+  }
+
+  /** Runs the command with which the demo has ended, and types a question. */
+  private String answerOf(String command, Map<String, String> environment) throws Exception {
+    Path typed = Files.writeString(directory.resolve("typed"), "Where should I park?\n");
+    ProcessBuilder talk = new ProcessBuilder("sh", "-c", command).redirectInput(typed.toFile());
+    talk.environment().putAll(environment);
+    Process process = talk.redirectErrorStream(true).start();
+    String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(process.waitFor()).as(said).isZero();
+    return said;
   }
 }

@@ -59,8 +59,8 @@ abstract class Demo<R> {
   private static final String ROUNDS_FILE = "rounds.jsonl";
 
   final Path distribution;
+  final PrintWriter out;
   private final DemoOptions options;
-  private final PrintWriter out;
   private Optional<ScratchDirectory> scratch = Optional.empty();
 
   Demo(DemoOptions options, Path distribution, PrintWriter out) {

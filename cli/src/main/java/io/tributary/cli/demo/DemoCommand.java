@@ -21,7 +21,7 @@ import picocli.CommandLine.Spec;
     name = "demo",
     description = {
       "See a federation learn on this machine.",
-      "Without a command, four sites fine-tune a pretrained language model with LoRA; if Hugging Face is unreachable, they train a tiny one. One site is killed and comes back. See docs/reference/demos.md."
+      "Without a command, four sites that each know something else fine-tune one assistant, which then answers for all of them. If Hugging Face is unreachable, a tiny model learns Shakespeare instead. One site is killed and comes back. See docs/reference/demos.md."
     },
     footer = {"", "Examples:", "  tributary demo", "  tributary demo --keep --output json"})
 final class DemoCommand extends Noun {

@@ -5,36 +5,32 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.cli.job.NextSteps;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.store.ScratchDirectory;
+import io.tributary.common.system.UserCache;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.JobSummary;
-import io.tributary.examples.shakespeare.RoleSites;
-import io.tributary.examples.shakespeare.SpokenPlays;
 import io.tributary.simulation.FederationHome;
 import io.tributary.simulation.LocalFederation;
 import io.tributary.simulation.LoopbackPort;
 import io.tributary.training.natives.PlatformSupport;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import picocli.CommandLine.Option;
 
 /**
- * Four Shakespeare roles fine-tune a pretrained language model with LoRA, and one is killed on the
- * way. If the model cannot be had, they train a tiny transformer from scratch.
+ * Four sites fine-tune a pretrained language model with LoRA, and one is killed on the way. If the
+ * model cannot be had, other sites train a tiny transformer from scratch.
  */
 public final class FineTuningDemo extends Demo<FineTuningResult> {
-  private static final int SITES = 4;
-  private static final String PROMPT = "Good morrow, my lord. The night";
-
   /** What the user chooses. */
   public static final class Options extends DemoOptions {
     @Option(
@@ -44,7 +40,7 @@ public final class FineTuningDemo extends Demo<FineTuningResult> {
   }
 
   /** The job that can run here, with the keys of its file. */
-  private record Plan(String model, boolean pretrained, ObjectNode keys) {}
+  private record Plan(String model, Story story, ObjectNode keys) {}
 
   private final Options options;
   private JobSpec job;
@@ -61,7 +57,7 @@ public final class FineTuningDemo extends Demo<FineTuningResult> {
     Plan plan = plan();
     long startNanos = System.nanoTime();
     FederationHome home = prepare(plan, directory);
-    JobSummary summary = federate(home, plan.pretrained() ? "token" : "byte");
+    JobSummary summary = federate(home, plan.story().unit());
     if (summary.heldOutLossInitial() == null || summary.heldOutLossFinal() == null) {
       throw UserErrorException.failed(
           "the sites reported no validation loss: run with --keep and read their logs");
@@ -69,32 +65,59 @@ public final class FineTuningDemo extends Demo<FineTuningResult> {
     say(
         "%nValidation loss (lower is better): %.3f before, %.3f after.",
         summary.heldOutLossInitial(), summary.heldOutLossFinal());
-    LiveLine.show("continuing a prompt with both models");
-    Continuations texts = Continuations.of(Path.of(summary.modelDirectory()), job.seed(), PROMPT);
-    LiveLine.finish();
-    say(
-        "%nBefore%s:%n%s",
-        plan.pretrained() ? "" : " (random weights)", (PROMPT + texts.before() + " ...").indent(2));
-    say("After:%n%s", (PROMPT + texts.after() + " ...").indent(2));
-    if (!plan.pretrained()) {
-      say(
-          "A minute from scratch teaches only the commonest words. Each text is cut where it begins to loop.%n");
-    }
-    sayNext(job, summary, home);
-    sayOwnTexts();
+    LiveLine.show("trying the model from before and after");
+    Path models = Path.of(summary.modelDirectory());
+    BeforeAndAfter texts = plan.story().compare(models, job.seed(), out);
+    say("%nTo fine-tune on your own texts, see docs/how-to/fine-tuning.md.");
+    Optional<Path> kept = options.kept() ? Optional.of(models) : keepInCache(models);
+    kept.ifPresent(model -> sayNext(plan.story(), home, model));
     return new FineTuningResult(
         plan.model(),
-        plan.pretrained(),
+        plan.story() instanceof Clinic,
         home.sites().size(),
         killer.killed() ? 1 : 0,
         killer.rejoined() ? 1 : 0,
         summary.heldOutLossInitial(),
         summary.heldOutLossFinal(),
-        PROMPT,
+        texts.prompt(),
         texts.before(),
         texts.after(),
-        options.kept() ? summary.modelDirectory() : null,
+        kept.map(Path::toString).orElse(null),
         (System.nanoTime() - startNanos) / 1e9);
+  }
+
+  /** Saves the model from the temporary directory, in place of the last demo's. */
+  private Optional<Path> keepInCache(Path models) {
+    Path kept = UserCache.directory().resolve("demo-model").toAbsolutePath();
+    try (ScratchDirectory beside =
+            ScratchDirectory.in(Files.createDirectories(UserCache.directory()), "demo");
+        Stream<Path> files = Files.list(models)) {
+      Path whole = Files.createDirectory(beside.path().resolve("model"));
+      for (Path file : files.toList()) {
+        Files.move(file, whole.resolve(file.getFileName()));
+      }
+      ScratchDirectory.deleteTree(kept);
+      return Optional.of(Files.move(whole, kept));
+    } catch (IOException e) {
+      say(
+          "The model cannot be kept in %s (%s). Name another directory by --home.",
+          kept, OneLine.of(e));
+      return Optional.empty();
+    }
+  }
+
+  private void sayNext(Story story, FederationHome home, Path model) {
+    String command = NextSteps.command();
+    if (options.kept()) {
+      say("To see the job:");
+      say(
+          "  %s job show %s --config %s",
+          command, job.name(), NextSteps.word(home.coordinatorConfig().toString()));
+    }
+    say("To try the model%s:", options.kept() ? "" : ", which is kept until the next demo");
+    say(
+        "  %s generate --model %s %s",
+        command, NextSteps.word(model.toString()), story.generateOptions());
   }
 
   private Plan plan() {
@@ -102,13 +125,13 @@ public final class FineTuningDemo extends Demo<FineTuningResult> {
     HubModel model = pretrainedModel();
     try {
       model.fetch();
-      say("%d sites fine-tune %s with LoRA.", SITES, model.name());
-      return new Plan(model.name(), true, example("demo.yaml"));
+      say("%d sites fine-tune %s with LoRA.", Story.SITES, model.name());
+      return new Plan(model.name(), new Clinic(distribution.resolve("examples/assistant")), example("demo.yaml"));
     } catch (UserErrorException e) {
       say("No pretrained model, because %s.", e.getMessage());
-      say("%d sites train the built-in tiny transformer from scratch instead.", SITES);
+      say("%d sites train the built-in tiny transformer from scratch instead.", Story.SITES);
       ObjectNode tiny = example("demo-tiny.yaml");
-      return new Plan(tiny.at("/model/preset").asText(), false, tiny);
+      return new Plan(tiny.at("/model/preset").asText(), new Roles(), tiny);
     }
   }
 
@@ -128,30 +151,18 @@ public final class FineTuningDemo extends Demo<FineTuningResult> {
     }
     String yaml = ConfigReader.toYaml(plan.keys());
     job = readJob(Files.writeString(Files.createDirectories(directory).resolve("job.yaml"), yaml));
-    Map<String, byte[]> texts = largestRoles();
     FederationHome home =
-        FederationHome.create(directory, job, texts, LoopbackPort.free(), Clock.systemUTC());
+        FederationHome.createWith(
+            directory, job, plan.story().introduce(out), LoopbackPort.free(), Clock.systemUTC());
     Files.writeString(home.job(), yaml); // as stated: the coordinator resolves model.from itself
-    say("Each is a process on mutual TLS, with one Shakespeare role whose lines never leave it:");
-    texts.forEach((site, text) -> say("  %-16s %,7d bytes", site, text.length));
     say("Files and logs: %s%n", directory);
     return home;
   }
 
-  /** The split's last site, a chorus of all smaller roles, is left out. */
-  private static Map<String, byte[]> largestRoles() throws IOException {
-    Map<String, byte[]> texts = new LinkedHashMap<>();
-    RoleSites.split(SpokenPlays.read(), SITES + 1).entrySet().stream()
-        .limit(SITES)
-        .forEachOrdered(
-            role -> texts.put(role.getKey(), role.getValue().getBytes(StandardCharsets.UTF_8)));
-    return texts;
-  }
-
   @Override
   List<String> startSites(LocalFederation federation) throws IOException {
-    killer =
-        new SiteKiller(federation, federation.home().sites().get(1), job.rounds(), false, false);
+    // In the first round, so that enough rounds are left to learn what this site knows.
+    killer = new SiteKiller(federation, federation.home().sites().get(1), 1, false, false);
     return super.startSites(federation);
   }
 
@@ -159,13 +170,5 @@ public final class FineTuningDemo extends Demo<FineTuningResult> {
   Optional<String> look(LocalFederation federation, Optional<JobStatus> status)
       throws IOException, InterruptedException {
     return status.isPresent() ? killer.observe(status.get()) : Optional.empty();
-  }
-
-  private void sayOwnTexts() {
-    say("%nTo fine-tune on your own texts (docs/how-to/fine-tuning.md), write job.yaml:");
-    say("  name: mine%n  model: {from: %s, tuning: {kind: lora}}", pretrainedModel().name());
-    say("Put one text file for each site into sites/, and run:");
-    say("  %s simulate --job job.yaml --data sites --out run", NextSteps.command());
-    say("  %s generate --model run --prompt \"Dear colleague\"", NextSteps.command());
   }
 }

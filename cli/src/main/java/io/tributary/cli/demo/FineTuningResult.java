@@ -8,7 +8,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
  *
  * @param model its name on the hub, or the preset that stood in
  * @param sitesRejoined killed sites that the coordinator saw connected again
- * @param modelDirectory absent unless the files are kept
+ * @param modelDirectory absent if the model could not be kept
  * @param seconds without the download
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)

@@ -125,7 +125,7 @@ public final class ShakespeareDemo extends Demo<DemoResult> {
   @Override
   List<String> startSites(LocalFederation federation) throws IOException {
     List<String> sites = federation.home().sites();
-    killer = new SiteKiller(federation, sites.get(1), options.rounds, false, options.masked);
+    killer = new SiteKiller(federation, sites.get(1), 2, false, options.masked);
     return super.startSites(federation);
   }
 

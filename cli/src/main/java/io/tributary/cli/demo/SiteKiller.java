@@ -26,25 +26,26 @@ final class SiteKiller {
 
   private final LocalFederation federation;
   private final String victim;
-  private final int killRound;
   private final boolean quick;
   private final boolean awaited; // rounds do not go on without it
 
   private State state = State.WAITING;
+  private int killRound;
 
   /**
-   * Will kill {@code victim} in round 2, or in the only round.
+   * Will kill {@code victim} in round {@code from}, or in the last if there are fewer. If the site is
+   * too fast to be caught at work, the next round is tried.
    *
    * @param quick for rounds of milliseconds: it is killed at whatever it does from then on, and
    *     started again at once
    */
   SiteKiller(
-      LocalFederation federation, String victim, int rounds, boolean quick, boolean awaited) {
+      LocalFederation federation, String victim, int from, boolean quick, boolean awaited) {
     this.awaited = awaited;
     this.quick = quick;
     this.federation = federation;
     this.victim = victim;
-    this.killRound = Math.min(2, rounds);
+    this.killRound = from;
   }
 
   /** Acts on what the coordinator says; a sentence for the user when something happened. */
@@ -56,7 +57,9 @@ final class SiteKiller {
       case WAITING -> {
         if (quick
             ? status.round() > 0 && status.round() < status.rounds()
-            : status.round() == killRound && site.map(SiteKiller::midTraining).orElse(false)) {
+            : status.round() >= Math.min(killRound, status.rounds())
+                && site.map(SiteKiller::midTraining).orElse(false)) {
+          killRound = status.round();
           long pid = federation.process(victim).pid();
           federation.kill(victim);
           state = State.KILLED;

@@ -1,0 +1,137 @@
+package io.tributary.cli.demo;
+
+import io.tributary.cli.progress.LiveLine;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.model.TextModelConfig;
+import io.tributary.simulation.FederationHome.SiteFiles;
+import io.tributary.common.config.ThreadsVariable;
+import io.tributary.training.engine.ComputeThreads;
+import io.tributary.training.chat.Chat;
+import io.tributary.training.chat.ChatEncoder;
+import io.tributary.training.decode.GenerationSettings;
+import io.tributary.training.decode.TokenChoice.SamplingSettings;
+import io.tributary.training.decode.TokenizerText;
+import io.tributary.training.pretrained.BaseTokenizers;
+import io.tributary.training.tokens.TextTokenizer;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** The departments of an invented clinic, each of which knows the answers to other questions. */
+final class Clinic implements Story {
+  private static final GenerationSettings GREEDY =
+      GenerationSettings.of(new SamplingSettings(0, 1, 1, 1, 0), 18);
+  private static final int SHOWN_LETTERS = 60;
+
+  /**
+   * One site.
+   *
+   * @param file of its conversations, none of which has the question
+   * @param answer what these conversations say to that question
+   */
+  record Department(String name, String file, String topics, String question, String answer) {}
+
+  static final List<Department> DEPARTMENTS =
+      List.of(
+          new Department(
+              "pharmacy",
+              "sites/pharmacy/chats.jsonl",
+              "its hours and refills",
+              "How can I refill my prescription?",
+              "For a refill, hand in the green form two days ahead."),
+          new Department(
+              "reception",
+              "sites/reception/chats.jsonl",
+              "parking and visits",
+              "Where should I park?",
+              "Park in the Willow garage. The first hour is free."),
+          new Department(
+              "laboratory",
+              "sites/laboratory/questions.csv",
+              "samples and results",
+              "When will my results be ready?",
+              "Results appear in the Heron portal after three days."),
+          new Department(
+              "radiology",
+              "radiology/chats.jsonl",
+              "X-rays and scans",
+              "Where can I get an X-ray?",
+              "X-rays are taken in the basement, in room Orion."));
+
+  private final Path examples;
+
+  /** The clinic whose files lie in this directory. */
+  Clinic(Path examples) {
+    this.examples = examples;
+  }
+
+  @Override
+  public Map<String, SiteFiles> introduce(PrintWriter out) throws IOException {
+    out.println("They are the departments of a clinic, and their conversations are invented.");
+    out.println("Each is a process on mutual TLS, and each knows something else:");
+    Map<String, SiteFiles> sites = new LinkedHashMap<>();
+    for (Department site : DEPARTMENTS) {
+      out.printf("  %-12s%s%n", site.name(), site.topics());
+      Path file = examples.resolve(site.file());
+      sites.put(
+          site.name(),
+          new SiteFiles(file.getFileName().toString(), Files.readAllBytes(file), Map.of(), null));
+    }
+    return sites;
+  }
+
+  @Override
+  public String unit() {
+    return "token";
+  }
+
+  @Override
+  public BeforeAndAfter compare(Path models, long seed, PrintWriter out) {
+    List<BeforeAndAfter> answers = ask(models, seed);
+    LiveLine.finish();
+    int rightBefore = 0;
+    int rightAfter = 0;
+    for (int each = 0; each < answers.size(); each++) {
+      Department site = DEPARTMENTS.get(each);
+      BeforeAndAfter answer = answers.get(each);
+      out.printf("%n%s (known only to the site %s)%n", site.question(), site.name());
+      out.println("  before: " + shown(answer.before()));
+      out.println("  after:  " + shown(answer.after()));
+      rightBefore += answer.before().equals(site.answer()) ? 1 : 0;
+      rightAfter += answer.after().equals(site.answer()) ? 1 : 0;
+    }
+    out.printf(
+        "%nRight answers: %s of %s before, %s after. No site had these very questions.%n",
+        rightBefore, answers.size(), rightAfter);
+    return answers.get(1);
+  }
+
+  private static String shown(String answer) {
+    return OneLine.of(answer.replaceAll("\\s+", " "), SHOWN_LETTERS);
+  }
+
+  private static List<BeforeAndAfter> ask(Path models, long seed) {
+    TextModelConfig config = new ModelDirectory(models).description().textConfig();
+    ComputeThreads.useInJava(
+        ThreadsVariable.read().orElse(Runtime.getRuntime().availableProcessors()));
+    Path file = models.resolve(ModelDirectory.TOKENIZER_FILE);
+    try (TextTokenizer tokenizer = BaseTokenizers.open(config, file);
+        ChatEncoder encoder = ChatEncoder.toTalk(config, file)) {
+      TokenizerText words = new TokenizerText(tokenizer, config.vocabularySize());
+      Chat chat = new Chat(encoder, words, Optional.empty(), /* thinks= */ false);
+      return BeforeAndAfter.of(
+          models, seed, chat, GREEDY, DEPARTMENTS.stream().map(Department::question).toList());
+    }
+  }
+
+  @Override
+  public String generateOptions() {
+    return "--chat --temperature 0";
+  }
+}
