@@ -2,6 +2,7 @@ package io.tributary.cli;
 
 import io.tributary.cli.progress.CtrlC;
 import io.tributary.cli.progress.LiveLine;
+import io.tributary.cli.progress.Screen;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.system.NativeDirectory;
@@ -86,6 +87,7 @@ public final class Main {
     NativeDirectory.offerToNd4j();
     LiveLine.begin(arguments);
     CtrlC.watch();
+    commandLine.setErr(Screen.wrappingErrors(commandLine.getErr()));
     // The streams are the live line's now. A strategy keeps those of when it was made.
     commandLine.setExecutionStrategy(new CommandLine.RunLast());
     int exitCode = run(commandLine, arguments);

@@ -1,5 +1,6 @@
 package io.tributary.cli;
 
+import io.tributary.cli.progress.Screen;
 import io.tributary.common.store.Json;
 import java.io.PrintWriter;
 import java.util.function.Consumer;
@@ -42,7 +43,9 @@ public final class Output {
     if (output == OutputFormat.JSON) {
       out.println(json.get());
     } else {
-      text.accept(out);
+      PrintWriter screen = Screen.wrapping(out);
+      text.accept(screen);
+      screen.flush();
     }
     out.flush();
     return 0;

@@ -44,8 +44,8 @@ class ContributorsTest extends ExampleFederation {
                 0,
                 "job clone patients --name robust --wait --unset aggregation --set aggregation.rule=median"
                     + HERE))
-        .contains("No share of the weight is given")
-        .containsPattern("north +2 of 2 +- ");
+        .contains("none missed a round: east, north, south, west.")
+        .doesNotContain("share of weight");
   }
 
   @Test

@@ -122,7 +122,7 @@ class SolvedHeadSitesTest extends ExampleFederation {
     assertSitesHave(summary.modelDigest(), 0);
     assertThat(run(0, "job show a" + CONFIG))
         .contains("kept its best checkpoint: the solved head", "solving the head only, 2 sites")
-        .containsPattern("north +0 of 0 +- ");
+        .contains("These sites contributed");
     run(0, "job fetch a --out ~model" + CONFIG);
     run(0, "model export --model ~model --format safetensors --out ~export");
     assertThat(directory.resolve("export/README.md"))

@@ -90,7 +90,8 @@ class TablesTest extends ExampleFederation {
             .filter(line -> line.contains(",1,ill,") || line.contains(",0,healthy,"))
             .count();
     assertThat(run(0, "job show patients --config ~coordinator.yaml"))
-        .contains("AUC", "model of round 15", summary.scores().sentence());
+        .contains("AUC", "model of round 15")
+        .contains(summary.scores().sentence().split("; |, "));
 
     change("job.yaml", "patients\nrounds: 15", "again\nrounds: 0");
     change("job.yaml", "share: 0.2", "share: 1");

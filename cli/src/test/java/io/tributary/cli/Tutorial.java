@@ -45,6 +45,11 @@ trap 'kill $(jobs -p) 2>/dev/null || true; wait' EXIT
     script = blocks.collect(Collectors.joining());
   }
 
+  /** Takes commands that stand elsewhere. */
+  public static Tutorial of(String commands) {
+    return new Tutorial(Stream.of(commands));
+  }
+
   /** Takes from a page in docs/how-to the first block with each of these phrases. */
   public static Tutorial ofGuide(String page, String... phrases) throws IOException {
     List<String> blocks =

@@ -237,8 +237,16 @@ public record TableReport(
           images == null ? "rows" : "images",
           heldOutRows);
     }
-    DataReport.line(out.append('\n'), problems.isEmpty() ? "No problems were found." : "Problems");
-    problems.forEach(problem -> DataReport.line(out, "  %s: %s", problem.severity(), problem));
+    List<DataProblem> toMend = new ArrayList<>();
+    for (DataProblem problem : problems) {
+      if (CoarseRows.onlyMerges(problem.message())) {
+        DataReport.line(out, "note: %s", problem.message());
+      } else {
+        toMend.add(problem);
+      }
+    }
+    DataReport.line(out.append('\n'), toMend.isEmpty() ? "No problems were found." : "Problems");
+    toMend.forEach(problem -> DataReport.line(out, "  %s: %s", problem.severity(), problem));
     if (!proposals.isEmpty()) {
       out.append(
               "\n"

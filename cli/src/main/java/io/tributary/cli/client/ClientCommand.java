@@ -32,6 +32,7 @@ import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.process.TorchTrainer;
 import io.tributary.client.scoring.FinishedJob;
 import io.tributary.client.train.TaskRefusedException;
+import io.tributary.client.train.internal.data.CoarseRows;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
@@ -49,6 +50,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import picocli.CommandLine.Command;
@@ -192,6 +194,7 @@ final class ClientCommand extends Noun {
       SiteConfig site = site();
       FileAtSite file = offered == null ? new FileAtSite(job) : null;
       JobSpec stated = file == null ? null : file.jobFor(site, err());
+      Optional.ofNullable(file).flatMap(of -> of.poolingAdvice(site)).ifPresent(err()::println);
       if (stated != null && !asOffered(stated, site).equals(stated)) {
         return explainValidation(site, asOffered(stated, site));
       }
@@ -449,6 +452,9 @@ final class ClientCommand extends Noun {
                     .filter(trained -> exitCode(TableReport.of(reported, trained).worst()) == 0)
                     .isPresent();
         TableReport table = couldTrain ? withWarningsOnly(found) : found;
+        if (file != null && found.problems().stream().anyMatch(Data::hindersExactSums)) {
+          file.poolingAdvice(all).ifPresent(err()::println);
+        }
         output.printCanonical(table, out -> out.print(table.text()));
         return exitCode(table.worst());
       }
@@ -462,6 +468,12 @@ final class ClientCommand extends Noun {
             out.print(report.text());
           });
       return exitCode(report.worst());
+    }
+
+    private static boolean hindersExactSums(DataProblem problem) {
+      return problem.severity() == DataProblem.Severity.REFUSED
+          || (problem.message().contains("policy.least-cell")
+              && !CoarseRows.onlyMerges(problem.message()));
     }
 
     private static TableReport withWarningsOnly(TableReport report) {

@@ -34,19 +34,25 @@ final class FileAtSite {
     return stated.openKeys().contains(Submission.COHORT);
   }
 
+  /** Tells a site with few rows of a class what the coordinator may do about it. */
+  Optional<String> poolingAdvice(SiteConfig site) {
+    SitePolicy policy = site.forDataset(job.dataset()).policy();
+    return Trait.EXACT_TABLE_MODEL.holdsFor(job)
+            && !Trait.POOLED_CELLS.holdsFor(job)
+            && stated.takes(FineTuningDefaults.NewDefault.POOLED_CELLS)
+            && !Boolean.FALSE.equals(policy.pooledCells())
+            && PolicyChecks.objectionToModel(policy, job).isEmpty()
+        ? Optional.of(
+            "What follows is the job as written. If a site has few rows of a class, or none, the coordinator may add `privacy: {masked: true, least-cell: %d}`, and that site then takes part. Add those keys to see that job."
+                .formatted(policy.leastCell()))
+        : Optional.empty();
+  }
+
   /** Returns the job with the newest defaults that a site's policy allows, or else with today's. */
   JobSpec jobFor(SiteConfig site, PrintWriter warnings) {
     SitePolicy policy = site.forDataset(job.dataset()).policy();
     Optional<String> objection = PolicyChecks.objectionToModel(policy, job);
     if (objection.isEmpty()) {
-      if (Trait.EXACT_TABLE_MODEL.holdsFor(job)
-          && !Trait.POOLED_CELLS.holdsFor(job)
-          && stated.takes(FineTuningDefaults.NewDefault.POOLED_CELLS)
-          && !Boolean.FALSE.equals(policy.pooledCells())) {
-        warnings.println(
-            "What follows is the job as written. If a site has few rows of a class, or none, the coordinator may add `privacy: {masked: true, least-cell: %d}`, and that site then takes part. Add those keys to see that job."
-                .formatted(policy.leastCell()));
-      }
       return job;
     }
     Submission all = StatedJobs.withMergedFallbacks(EarlierDefaults.withFallbacks(stated, job));

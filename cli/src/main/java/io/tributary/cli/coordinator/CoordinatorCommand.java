@@ -205,7 +205,7 @@ final class CoordinatorCommand extends Noun {
       ending.scores(
           job, summary.heldOutLossInitial(), summary.heldOutLossFinal(), summary.scores());
       ending.remark(summary.remark());
-      ending.print(out);
+      ending.print(out, "`job show " + summary.job() + "`");
     }
   }
 

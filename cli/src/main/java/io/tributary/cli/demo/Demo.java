@@ -8,6 +8,7 @@ import io.tributary.cli.progress.CtrlC;
 import io.tributary.cli.progress.JobLine;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.cli.progress.PageLink;
+import io.tributary.cli.progress.Screen;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.common.config.Kinds;
@@ -66,7 +67,7 @@ abstract class Demo<R> {
   Demo(DemoOptions options, Path distribution, PrintWriter out) {
     this.options = options;
     this.distribution = distribution;
-    this.out = out;
+    this.out = Screen.wrapping(out);
   }
 
   /** Runs it. */

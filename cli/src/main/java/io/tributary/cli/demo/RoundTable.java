@@ -3,6 +3,7 @@ package io.tributary.cli.demo;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
 import io.tributary.coordinator.internal.views.ShownLoss;
+import io.tributary.coordinator.internal.views.ShownRound;
 import io.tributary.coordinator.job.RoundRecord;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -67,8 +68,8 @@ final class RoundTable {
     long folded = record.sites().stream().filter(site -> site.state().equals("folded")).count();
     Double nats = ShownLoss.of(job, record);
     line(
-        "%5d  %7s  %7s%s  %7.1f  %7.1f  %7.1f%s  %s",
-        record.round(),
+        "%5s  %7s  %7s%s  %7.1f  %7.1f  %7.1f%s  %s",
+        ShownRound.of(job, record.round(), record.outcome()),
         record.sites().isEmpty() ? "-" : folded + "/" + record.sites().size(),
         nats == null ? "-" : String.format(Locale.ROOT, "%.3f", nats),
         bits(nats == null ? "-" : String.format(Locale.ROOT, "%.3f", nats / LN_2)),

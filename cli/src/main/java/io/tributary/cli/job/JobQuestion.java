@@ -62,7 +62,7 @@ abstract class JobQuestion extends CoordinatorQuestion {
 
   /** Prints where a job stands, and then its result or what qualifies its scores. */
   final int show(Object answer, JobStatus status, BiConsumer<PrintWriter, JobSpec> text) {
-    return show(answer, status, jobs().spec(status.job()), new RunEnding(), text);
+    return show(answer, status, jobs().spec(status.job()), new RunEnding(), RunEnding::print, text);
   }
 
   private int show(
@@ -70,6 +70,7 @@ abstract class JobQuestion extends CoordinatorQuestion {
       JobStatus status,
       JobSpec spec,
       RunEnding ending,
+      BiConsumer<RunEnding, PrintWriter> last,
       BiConsumer<PrintWriter, JobSpec> text) {
     boolean completed = ShownState.of(status.state()) == ShownState.COMPLETED;
     Optional<JobResult> result =
@@ -96,11 +97,11 @@ abstract class JobQuestion extends CoordinatorQuestion {
                 known.lines().forEach(out::println);
               });
           if (ShownLoss.isNoisy(spec)) {
-            ending.result(
-                PrivateResults.remark(spec, new BestRound(spec, status.history()).kept(false)));
+            ending.remark(
+                PrivateResults.lines(spec, new BestRound(spec, status.history()).kept(false)));
           }
           warning.ifPresent(ending::warning);
-          ending.print(out);
+          last.accept(ending, out);
         });
   }
 
@@ -215,6 +216,7 @@ abstract class JobQuestion extends CoordinatorQuestion {
           job.status(),
           spec,
           watch.ending(spec, job),
+          (ending, out) -> ending.print(out, "`job show " + job.job().job() + "`"),
           (out, any) -> details(out, withoutNotes, spec));
       if (!output.json()) {
         NextSteps.afterWaiting(out(), job.job(), route());

@@ -2,14 +2,10 @@ package io.tributary.cli.job;
 
 import io.tributary.cli.progress.JobLine;
 import io.tributary.common.config.OneLine;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
-import io.tributary.common.job.Scores;
-import io.tributary.common.job.internal.ScoreWords;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.job.internal.ValidationJob;
-import io.tributary.common.page.Sheet;
 import io.tributary.common.time.Durations;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.coordinator.JobDetails;
@@ -18,10 +14,7 @@ import io.tributary.coordinator.internal.scheduling.Membership;
 import io.tributary.coordinator.internal.views.ExternalValidation;
 import io.tributary.coordinator.internal.views.JobResults;
 import io.tributary.coordinator.internal.views.JobViews;
-import io.tributary.coordinator.internal.views.ScoredSites;
-import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.coordinator.internal.views.SiteShares;
-import io.tributary.coordinator.job.AnswerShares;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.PrivateResults;
 import io.tributary.coordinator.job.RoundRecord;
@@ -29,13 +22,11 @@ import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /** Jobs as {@code tributary job} prints them for people. */
 final class JobTexts {
-  private static final int MOST_DROPPED = 5;
-
   private JobTexts() {}
 
   /** One job in a line. */
@@ -90,6 +81,13 @@ final class JobTexts {
     if (job.contributors().isEmpty()) {
       return;
     }
+    if (job.contributors().stream()
+        .allMatch(site -> site.weightShare() == null && site.missedRounds() == null)) {
+      out.printf(
+          "%nThese sites contributed, and none missed a round: %s.%n",
+          job.contributors().stream().map(JobDetails.Contributor::site).collect(Collectors.joining(", ")));
+      return;
+    }
     String row = "%-24s %11s %16s  %s%n";
     out.printf("%n%s%n", SiteShares.legend(spec));
     out.printf(row, SiteShares.heads().toArray());
@@ -137,18 +135,6 @@ final class JobTexts {
     }
   }
 
-  /** The sites that an attempt lost, with their reasons. */
-  private static void dropped(PrintWriter out, RoundRecord record) {
-    var dropped = record.sites().stream().filter(site -> site.state().equals("dropped")).toList();
-    dropped.stream()
-        .limit(MOST_DROPPED)
-        .forEach(site -> out.printf("      %s dropped: %s%n", site.site(), site.reason()));
-    if (dropped.size() > MOST_DROPPED) {
-      out.printf(
-          Locale.ROOT, "      and %d more: see --output json%n", dropped.size() - MOST_DROPPED);
-    }
-  }
-
   /** Prints a job's rounds, sites and losses, and the scores of one model at every site. */
   static void status(PrintWriter out, JobDetails job, JobSpec spec, String modelDigest) {
     Objective objective = spec.objective();
@@ -180,16 +166,7 @@ final class JobTexts {
       JobLine.timeLeft(status)
           .ifPresent(time -> out.println("Its rounds end in about " + time + "."));
     }
-    out.printf(Locale.ROOT, "%n%-24s %-10s %-12s %s%n", "site", "connected", "task", "");
-    for (JobStatus.Site site : status.sites()) {
-      out.printf(
-          Locale.ROOT,
-          "%-24s %-10s %-12s %s%n",
-          site.site(),
-          site.connected() ? "yes" : "no",
-          taskState(site),
-          detail(site));
-    }
+    tasks(out, job);
     if (objective == Objective.ANALYSIS) {
       return; // its rounds have no loss
     }
@@ -199,85 +176,24 @@ final class JobTexts {
       out.print("\n" + first.statisticsText());
       return;
     }
-    if (status.history().isEmpty()) {
+    if (!status.history().isEmpty()) {
+      new RoundTexts(out, job, spec).print(modelDigest);
+    }
+  }
+
+  /** Once a job has completed, only a site with a reason has a task worth telling. */
+  private static void tasks(PrintWriter out, JobDetails job) {
+    List<JobStatus.Site> sites = job.status().sites();
+    if (JobViews.state(job.job()) == ShownState.COMPLETED
+        && sites.stream().allMatch(site -> site.reason() == null)) {
       return;
     }
-    out.printf("%nThe loss is measured on the sites' validation data. Lower is better.%n");
-    out.printf(
-        Locale.ROOT, "%5s %-9s %12s %8s  %s%n", "round", "outcome", "loss", "of sites", "model");
-    for (RoundRecord record : status.history()) {
-      Double loss = ShownLoss.of(spec, record);
-      out.printf(
-          Locale.ROOT,
-          "%5d %-9s %12s %8s  %s%n",
-          record.round(),
-          record.outcome(),
-          loss == null ? "-" : String.format(Locale.ROOT, "%.3f", loss),
-          record.heldOut() == null ? "-" : answered(ScoredSites.of(job.job(), record.heldOut())),
-          record.modelDigest() == null ? "-" : record.modelDigest());
-      dropped(out, record);
-      if (loss == null && record.heldOut() != null) {
-        out.printf(
-            "      %s%n", Objects.toString(record.heldOut().whyNoLoss(), "noise hides the loss"));
-        if (status.rounds() == 0) {
-          record
-              .heldOut()
-              .sites()
-              .forEach(
-                  site ->
-                      out.printf(
-                          "      %s: %s%n",
-                          site.site(), Objects.toString(site.reason(), site.state())));
-        }
-      }
+    String row = "%-24s %-10s %-12s %s%n";
+    out.println();
+    out.printf(row, "site", "connected", "task", "");
+    for (JobStatus.Site site : sites) {
+      out.printf(row, site.site(), site.connected() ? "yes" : "no", taskState(site), detail(site));
     }
-    status.history().stream().reduce((earlier, later) -> later).stream()
-        .flatMap(last -> last.sites().stream())
-        .filter(site -> site.state().equals("refused"))
-        .forEach(site -> out.printf("%s refused: %s%n", site.site(), site.reason()));
-    scores(out, job.job(), spec, status.history(), modelDigest);
-    shown(
-            status.history().stream()
-                .filter(
-                    record ->
-                        record.heldOut() != null
-                            && record.heldOut().loss() != null
-                            && !record.heldOut().sites().isEmpty())
-                .toList(),
-            modelDigest)
-        .ifPresent(
-            record ->
-                out.printf(
-                    "The scores of round %s cover the validation data of %s.%n",
-                    record.round(), ScoredSites.of(job.job(), record.heldOut()).names()));
-    shown(
-            status.history().stream().filter(record -> record.heldOut() != null).toList(),
-            modelDigest)
-        .ifPresent(record -> answers(out, record));
-  }
-
-  private static void answers(PrintWriter out, RoundRecord record) {
-    AnswerShares.of(record.heldOut())
-        .ifPresent(
-            shares ->
-                out.printf(
-                    "%nThe model of round %s has an answer accuracy of %s.%n%n%s%n",
-                    record.round(),
-                    shares.pooled(),
-                    new Sheet(shares.sections()).terminal().stripTrailing()));
-  }
-
-  /** Returns the record of a model, or else the newest one. */
-  private static Optional<RoundRecord> shown(List<RoundRecord> records, String modelDigest) {
-    return records.stream()
-        .filter(record -> Objects.equals(record.modelDigest(), modelDigest))
-        .reduce((earlier, later) -> later)
-        .or(() -> records.stream().reduce((earlier, later) -> later));
-  }
-
-  /** Says how many of the job's sites reported the validation loss. */
-  private static String answered(ScoredSites sites) {
-    return sites.covered().size() + "/" + sites.total();
   }
 
   /** JSON keeps the ledger's own words. */
@@ -292,74 +208,6 @@ final class JobTexts {
   private static String detail(JobStatus.Site site) {
     String progress = site.total() == null ? "" : site.done() + " of " + site.total();
     return site.reason() == null ? progress : (progress + "  " + site.reason()).strip();
-  }
-
-  /** The scores of every round, and those of one model at every site. */
-  private static void scores(
-      PrintWriter out, JobView job, JobSpec spec, List<RoundRecord> history, String modelDigest) {
-    List<RoundRecord> scored =
-        history.stream()
-            .filter(record -> record.heldOut() != null && record.heldOut().scores() != null)
-            .toList();
-    if (scored.isEmpty()) {
-      return;
-    }
-    RoundRecord shown = shown(scored, modelDigest).orElseThrow();
-    Scores all = shown.heldOut().scores();
-    String heads = all.heads();
-    out.printf(
-        "%n%s%n%5s%s%n",
-        "validation: "
-            + (ScoreWords.countsTokens(spec)
-                ? "higher is better; this is token accuracy, which counts no whole answers"
-                : all.legend()),
-        "round",
-        heads);
-    scored.forEach(
-        record ->
-            out.printf(
-                "%5s%s%s%n",
-                record.round(),
-                Scores.cells(record.heldOut().scores()),
-                record.outcome().equals(Exchanges.SOLVED) ? "  solved head" : ""));
-    out.printf(
-        "%n%-24s %9s %9s%s%s%n",
-        "model of round " + shown.round(),
-        ScoreWords.unit(spec),
-        "loss",
-        heads,
-        intervals(all, "accuracy 95% CI", "AUC 95% CI"));
-    for (RoundRecord.SiteLoss site : shown.heldOut().sites()) {
-      if (site.loss() == null) {
-        out.printf("%-24s %s%n", site.site(), site.reason());
-      } else {
-        out.printf(
-            Locale.ROOT,
-            "%-24s %9d %9.3f%s%n",
-            site.site(),
-            site.exampleCount(),
-            site.loss(),
-            Scores.cells(site.scores())
-                + (site.scores() == null
-                    ? ""
-                    : intervals(
-                        all, site.scores().accuracyInterval(), site.scores().aucInterval())));
-      }
-    }
-    out.println(
-        (shown.heldOut().sites().isEmpty()
-                ? "the test data"
-                : ScoredSites.of(job, shown.heldOut()).count())
-            + ": "
-            + ScoreWords.sentence(spec, all));
-  }
-
-  /** The cells of those intervals that the scores of all sites have. */
-  private static String intervals(Scores all, Object accuracy, Object auc) {
-    return (all.accuracyInterval() == null
-            ? ""
-            : "  %15s".formatted(Objects.toString(accuracy, "-")))
-        + (all.aucInterval() == null ? "" : "  %15s".formatted(Objects.toString(auc, "-")));
   }
 
   /** What each site has answered to a check. */

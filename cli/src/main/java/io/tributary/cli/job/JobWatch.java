@@ -123,10 +123,10 @@ final class JobWatch {
                       "These sites took no part: " + String.join(", ", sites.keySet()) + "."));
     }
     for (JobNote note : JobViews.notesIn(details)) {
-      if (note.isWarning()) {
-        ending.warning(note.text());
-      } else {
-        ending.result(note.text());
+      switch (note.kind()) {
+        case WARNING -> ending.warning(note.text());
+        case RESULT -> ending.result(note.text());
+        case PLAN -> ending.note(note.text());
       }
     }
     return ending;

@@ -1,5 +1,6 @@
 package io.tributary.cli.job;
 
+import io.tributary.cli.progress.Screen;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
@@ -20,6 +21,9 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +33,14 @@ import org.jspecify.annotations.Nullable;
 public final class RunEnding {
   private static final int MAX_REPEATED = 5;
 
+  private static final int SHOWN_NAMES = 3;
+
+  /** A list of eight names or more at the end of a warning. */
+  private static final Pattern NAMES =
+      Pattern.compile("(?<=: )((?:[^,:]++, ){7,}+[^,:]+?)(?: and (\\d+) more)?\\.$");
+
   private final List<String> results = new ArrayList<>();
+  private final List<String> notes = new ArrayList<>();
   private final Set<String> warnings = new LinkedHashSet<>();
   private final Set<String> told = new LinkedHashSet<>();
 
@@ -54,8 +65,13 @@ public final class RunEnding {
                       : loss(job, before) + " before, " + loss(job, after) + " after"));
     }
     if (scores != null) {
-      result(data + ": " + ScoreWords.sentence(job, scores));
+      verdict(data, job, scores).forEach(this::result);
     }
+  }
+
+  /** Returns the verdict on some data, and below it the figures that bear it out. */
+  public static List<String> verdict(String data, JobSpec job, Scores scores) {
+    return (data + ": " + ScoreWords.sentence(job, scores).replaceAll("; |, (?=AUC )", "\n  ")).lines().toList();
   }
 
   /** Says how good the model is at the sites that only validate: at all of them, then at each. */
@@ -113,6 +129,8 @@ public final class RunEnding {
     for (String line : Objects.toString(remark, "").lines().toList()) {
       if (line.startsWith(BestRound.WARNING)) {
         warning(line.substring(BestRound.WARNING.length()));
+      } else if (line.startsWith(BestRound.NOTE)) {
+        note(line.substring(BestRound.NOTE.length()));
       } else {
         result(line);
       }
@@ -121,6 +139,11 @@ public final class RunEnding {
 
   public void result(String line) {
     results.add(line);
+  }
+
+  /** Takes a caveat that asks for no action. */
+  public void note(String text) {
+    notes.add(text);
   }
 
   public void warning(String text) {
@@ -137,11 +160,50 @@ public final class RunEnding {
     return told.add(warning);
   }
 
+  /** Prints all of it. */
   public void print(PrintWriter out) {
-    List<String> lines = new ArrayList<>(results);
+    print(out, Stream.concat(results.stream(), notes.stream()).toList(), warning -> warning);
+  }
+
+  /**
+   * Prints all of it to a file or a pipe. A person at a terminal is spared the notes and long lists.
+   *
+   * @param elsewhere what has these, such as "the report"
+   */
+  public void print(PrintWriter out, String elsewhere) {
+    if (Screen.isWatched()) {
+      printBriefly(out, elsewhere);
+    } else {
+      print(out);
+    }
+  }
+
+  void printBriefly(PrintWriter out, String elsewhere) {
+    print(out, results, RunEnding::withFewNames);
+    if (!notes.isEmpty()) {
+      out.println("For notes on how to read this, see " + elsewhere + ".");
+    }
+  }
+
+  private static String withFewNames(String warning) {
+    Matcher list = NAMES.matcher(warning);
+    if (!list.find()) {
+      return warning;
+    }
+    List<String> names = List.of(list.group(1).split(", ", -1));
+    long unnamed = list.group(2) == null ? 0 : Long.parseLong(list.group(2));
+    return "%s%s and %s more."
+        .formatted(
+            warning.substring(0, list.start()),
+            String.join(", ", names.subList(0, SHOWN_NAMES)),
+            names.size() - SHOWN_NAMES + unnamed);
+  }
+
+  private void print(PrintWriter out, List<String> first, UnaryOperator<String> shown) {
+    List<String> lines = new ArrayList<>(first);
     Stream.concat(told.stream().limit(MAX_REPEATED), warnings.stream())
         .distinct()
-        .forEach(warning -> lines.add(BestRound.WARNING + warning));
+        .forEach(warning -> lines.add(BestRound.WARNING + shown.apply(warning)));
     if (told.size() > MAX_REPEATED) {
       lines.add("More warnings stand further up.");
     }

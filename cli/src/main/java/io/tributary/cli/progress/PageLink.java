@@ -16,7 +16,7 @@ public final class PageLink {
 
   /** Whether a person reads what is printed; else it may be a log, which must hold no code. */
   public static boolean onTerminal() {
-    return Boolean.getBoolean("tributary.terminal");
+    return Screen.isWatched();
   }
 
   /**

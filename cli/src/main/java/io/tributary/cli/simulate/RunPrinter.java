@@ -4,10 +4,12 @@ import io.tributary.cli.job.RepeatedIds;
 import io.tributary.cli.job.RunEnding;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
+import io.tributary.cli.progress.Screen;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Table;
 import io.tributary.common.base.JobMethod;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.history.ModelHistory;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.ScoreWords;
@@ -24,6 +26,7 @@ import io.tributary.simulation.virtual.SimulationListener;
 import io.tributary.simulation.virtual.SimulationOptions;
 import io.tributary.simulation.virtual.SimulationResult;
 import io.tributary.simulation.virtual.TableRows;
+import io.tributary.simulation.virtual.TextRecords;
 import io.tributary.training.scoring.ScoringProgress;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -39,7 +42,7 @@ final class RunPrinter implements RunListener {
   private SimulationDisplay display; // null until it begins
 
   RunPrinter(PrintWriter out, PrintWriter err) {
-    this.out = out;
+    this.out = Screen.wrapping(out);
     this.err = err;
   }
 
@@ -75,11 +78,14 @@ final class RunPrinter implements RunListener {
               .formatted(OneLine.of(rows.siteColumn())));
     }
     JobMethod.name(job).ifPresent(name -> out.println("The method is " + name + "."));
-    display =
-        new SimulationDisplay(
-            out, job.rounds() * share(options), options.data().unit(), job.objective());
+    String unit =
+        options.data() instanceof TextRecords texts && texts.areConversations()
+            ? "conversations"
+            : options.data().unit();
+    display = new SimulationDisplay(out, job.rounds() * share(options), unit, job.objective());
     display.tokenAccuracy(
         job.countsRightTokens() || (ScoreWords.countsTokens(job) && job.evaluatesOnTest()));
+    display.namesRoundsOf(job);
     display.onTest(job.evaluatesOnTest());
     display.noisyLoss(ShownLoss.isNoisy(job));
     if (job.finetunesOnImages()
@@ -99,12 +105,16 @@ final class RunPrinter implements RunListener {
     return shown::at;
   }
 
-  /** Prints how the run was made, then its tables, and last its result and its warnings. */
-  void conclude(RunOutcome outcome, Path test) {
+  /**
+   * Prints how the run was made, then its tables, and last its result and its warnings.
+   *
+   * @param reported whether a report holds the caveats
+   */
+  void conclude(RunOutcome outcome, Path test, boolean reported) {
     SimulationResult result = outcome.result();
     JobSpec job = outcome.options().job();
     display.conclude(result);
-    details(outcome).forEach(out::println);
+    details(outcome, reported && Screen.isWatched()).forEach(out::println);
     if (outcome.comparison() != null) {
       out.printf("%n%s%n", outcome.comparison().text());
     }
@@ -135,10 +145,19 @@ final class RunPrinter implements RunListener {
     if (outcome.externalValidation() != null) {
       ending.externalValidation(job, outcome.externalValidation());
     }
-    ending.print(out);
+    if (reported) {
+      ending.print(out, "the report");
+    } else {
+      ending.print(out);
+    }
   }
 
-  private static List<String> details(RunOutcome outcome) {
+  private static List<String> privacyInBrief(ModelHistory history) {
+    String line = OneLine.of(history.privacy().line(), Integer.MAX_VALUE);
+    return List.of(line.replaceFirst("\\. .*", ". The report says more, also on its limits."));
+  }
+
+  private static List<String> details(RunOutcome outcome, boolean brief) {
     List<String> lines = new ArrayList<>();
     SimulationOptions options = outcome.options();
     outcome
@@ -158,7 +177,7 @@ final class RunPrinter implements RunListener {
     outcome
         .history()
         .filter(known -> known.jobs().size() > 1 || options.job().protectsRecords())
-        .ifPresent(known -> lines.addAll(known.lines()));
+        .ifPresent(known -> lines.addAll(brief ? privacyInBrief(known) : known.lines()));
     return lines;
   }
 

@@ -518,7 +518,7 @@ public final class SimulateCommand extends Verb {
         output,
         outcome.fields(),
         text -> {
-          printer.conclude(outcome, test);
+          printer.conclude(outcome, test, out != null);
           more.forEach(text::println);
         });
     return completed ? 0 : UserErrorException.Kind.FAILED.exitCode();

@@ -4,9 +4,11 @@ import io.tributary.cli.progress.Activity;
 import io.tributary.cli.progress.TimeLeft;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.Scores;
 import io.tributary.common.time.Durations;
+import io.tributary.coordinator.internal.views.ShownRound;
 import io.tributary.coordinator.job.AnswerShares;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.simulation.virtual.Deal;
@@ -18,6 +20,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -37,6 +40,7 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
   private final LongAdder steps = new LongAdder();
   private final LongAdder tasks = new LongAdder();
   private final SolveProgress solve = new SolveProgress();
+  private Function<RoundLine, String> roundName = line -> Integer.toString(line.round());
   private boolean onTest;
   private boolean noisyLoss;
   private boolean tokenAccuracy;
@@ -68,6 +72,10 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
 
   void tokenAccuracy(boolean counted) {
     tokenAccuracy = counted;
+  }
+
+  void namesRoundsOf(JobSpec job) {
+    roundName = line -> ShownRound.of(job, line.round(), line.outcome());
   }
 
   void noisyLoss(boolean noisy) {
@@ -162,6 +170,7 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
       }
       out.println(
           row(
+              roundName.apply(line),
               isClamped(line.heldOutLoss()) ? Kinds.with(line, "held-out-loss", null) : line,
               tokenAccuracy));
     }
@@ -207,11 +216,11 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
     return Activity.working("training: step " + done + " of " + allSteps + left);
   }
 
-  static String row(RoundLine line, boolean tokenAccuracy) {
+  static String row(String round, RoundLine line, boolean tokenAccuracy) {
     return String.format(
             Locale.ROOT,
             COLUMNS,
-            line.round(),
+            round,
             line.outcome(),
             line.folded() + "/" + line.selected(),
             line.dropped(),

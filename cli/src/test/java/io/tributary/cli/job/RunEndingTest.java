@@ -77,6 +77,26 @@ class RunEndingTest {
   }
 
   @Test
+  void aTerminalGetsNeitherNotesNorLongListsButAFileGetsBoth() {
+    String warning = "Not learned: a, b, c, d, e, f, g, h and 75 more.";
+    ending.remark(
+        JobNote.appended(
+            "The score.",
+            List.of(JobNote.plan("A caveat."), JobNote.warning(warning), JobNote.warning("At: a, b, c, d."))));
+    StringWriter terminal = new StringWriter();
+    ending.printBriefly(new PrintWriter(terminal), "the report");
+
+    assertThat(terminal.toString().strip().lines())
+        .containsExactly(
+            "The score.",
+            "warning: Not learned: a, b, c and 80 more.",
+            "warning: At: a, b, c, d.",
+            "For notes on how to read this, see the report.");
+    assertThat(lines())
+        .containsExactly("The score.", "A caveat.", "warning: " + warning, "warning: At: a, b, c, d.");
+  }
+
+  @Test
   void statisticsHaveNoLoss() {
     ending.scores(
         JobSpec.fromYaml(

@@ -23,8 +23,8 @@ class SimulationDisplayTest {
     assertThat(out.toString()).contains("9 virtual sites with 1,000 to 20,000 bytes");
     display.round(LINE);
     assertThat(out.toString().strip().lines().reduce("", (a, b) -> b))
-        .isEqualTo(SimulationDisplay.row(LINE, false));
-    assertThat(SimulationDisplay.row(LINE, false))
+        .isEqualTo(SimulationDisplay.row("3", LINE, false));
+    assertThat(SimulationDisplay.row("3", LINE, false))
         .matches(" +3  committed +7/9 +1 +1 +1\\.7500 +2\\.50");
   }
 
@@ -56,7 +56,7 @@ class SimulationDisplayTest {
   void aRoundWithoutMeasurementsShowsHyphens() {
     RoundLine bare =
         new RoundLine(1, 2, "aborted", 9, 0, 9, 0, 0, null, 0, 4.5, null, null, null, null, null);
-    assertThat(SimulationDisplay.row(bare, false)).matches(" +1  aborted +0/9 +9 +0 +- +-");
+    assertThat(SimulationDisplay.row("1", bare, false)).matches(" +1  aborted +0/9 +9 +0 +- +-");
   }
 
   @Test

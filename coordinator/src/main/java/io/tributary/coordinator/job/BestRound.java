@@ -33,6 +33,9 @@ public final class BestRound {
   /** Begins each line of a remark that is a warning. */
   public static final String WARNING = "warning: ";
 
+  /** Begins each line of a remark that asks for no action, and that a report has too. */
+  public static final String NOTE = "note: ";
+
   private final JobSpec job;
   private final Convergence convergence;
   private final Set<String> inHead = new HashSet<>(); // the sites of all solves
@@ -192,7 +195,7 @@ public final class BestRound {
   /** What people should know of a completed job's loss, a line for each point; null if nothing. */
   public String remark(boolean completed) {
     if (completed && job.protectsRecords() && !job.evaluatesOnTest()) {
-      return PrivateResults.remark(job, Optional.ofNullable(latest));
+      return PrivateResults.lines(job, Optional.ofNullable(latest));
     }
     if (latest != null && latest.heldOut().statistics() != null) {
       return latest.heldOut().statisticsText();

@@ -72,7 +72,10 @@ public record JobNote(Kind kind, String text) {
 
   /** Appends notes to a summary's remark, which is null if there is nothing to say. */
   public static @Nullable String appended(@Nullable String remark, List<JobNote> notes) {
-    return Stream.concat(Stream.ofNullable(remark), notes.stream().map(JobNote::line))
+    return Stream.concat(
+            Stream.ofNullable(remark),
+            notes.stream()
+                .map(note -> (note.kind == Kind.PLAN ? BestRound.NOTE : "") + note.line()))
         .reduce((one, other) -> one + "\n" + other)
         .orElse(null);
   }

@@ -11,10 +11,13 @@ import io.tributary.coordinator.round.HeldOutLoss;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.math.RoundingMode;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -103,26 +106,47 @@ public final class PrivateResults {
 
   /** Gives the score of a job's newest record if it has one, and says how to read its losses. */
   public static String remark(JobSpec job, Optional<RoundRecord> newest) {
+    return Stream.concat(score(job, newest).stream(), caveats(job, newest).stream())
+        .collect(Collectors.joining(" "));
+  }
+
+  /** The same in the lines of a summary's remark. */
+  public static String lines(JobSpec job, Optional<RoundRecord> newest) {
+    return score(job, newest).map(line -> line + "\n").orElse("")
+        + BestRound.NOTE
+        + String.join(" ", caveats(job, newest));
+  }
+
+  private static Optional<String> score(JobSpec job, Optional<RoundRecord> newest) {
     return scoreIn(newest)
-            .map(
-                found ->
-                    "On the validation records, the %s is %s. The interval includes the noise. %s"
-                        .formatted(
-                            PrivateScore.of(job).title(job),
-                            Scores.shown(found.value(), found.interval()),
-                            PrivateScore.of(job) == PrivateScore.ACCURACY
-                                ? "If one answer is far more frequent than the others, a useless model is often right too. "
-                                : ""))
-            .orElse("")
-        + String.format(
+        .map(
+            found ->
+                "On the validation records, the %s is %s. The interval includes the noise."
+                    .formatted(
+                        PrivateScore.of(job).title(job),
+                        Scores.shown(found.value(), found.interval())));
+  }
+
+  /** Says how to read the score and the losses, a sentence or two for each point. */
+  public static List<String> caveats(JobSpec job, Optional<RoundRecord> newest) {
+    List<String> caveats = new ArrayList<>();
+    if (scoreIn(newest).isPresent() && PrivateScore.of(job) == PrivateScore.ACCURACY) {
+      caveats.add(
+          "If one answer is far more frequent than the others, a useless model is often right too.");
+    }
+    caveats.add(
+        String.format(
             Locale.ROOT,
-            "The loss is capped at %.2f for each record, so it can look better than a plain job's. %s For exact scores, run `tributary evaluate` on data of your own.",
-            PrivateScore.maxLoss(job),
-            newest
-                .map(RoundRecord::heldOut)
-                .filter(scored -> scored.privacy() != null)
-                .map(scored -> noiseOfLoss(job, scored))
-                .orElse("It has noise, most of all at small sites."));
+            "The loss is capped at %.2f for each record, so it can look better than a plain job's.",
+            PrivateScore.maxLoss(job)));
+    caveats.add(
+        newest
+            .map(RoundRecord::heldOut)
+            .filter(scored -> scored.privacy() != null)
+            .map(scored -> noiseOfLoss(job, scored))
+            .orElse("It has noise, most of all at small sites."));
+    caveats.add("For exact scores, run `tributary evaluate` on data of your own.");
+    return caveats;
   }
 
   /** A site's budget may make it add somewhat more than the job needs. */

@@ -18,6 +18,7 @@ import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.Json;
 import io.tributary.common.tags.ThresholdCounts;
 import io.tributary.common.tls.SiteName;
+import io.tributary.coordinator.internal.views.ShownRound;
 import io.tributary.coordinator.ledger.UploadRow;
 import io.tributary.coordinator.round.EvaluationState;
 import io.tributary.coordinator.round.HeldOutLoss;
@@ -211,7 +212,7 @@ final class RoundHistory {
       LOG.info(
           "job={} round={} {}",
           context.runId(),
-          round,
+          ShownRound.of(context.spec(), round, record.outcome()),
           ScoreWords.sentence(context.spec(), heldOut.scores()));
     }
   }

@@ -121,6 +121,11 @@ public record TextRecords(
     return "texts";
   }
 
+  /** Whether all its texts are conversations. */
+  public boolean areConversations() {
+    return parts.values().stream().allMatch(part -> SiteData.of(part).conversations().isPresent());
+  }
+
   @Override
   public String digest() throws IOException {
     return SourceText.ofDigests(

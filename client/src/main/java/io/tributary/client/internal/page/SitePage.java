@@ -152,11 +152,17 @@ public final class SitePage implements PageServer.Subject {
                   + ", "
                   + status.doing().name().toLowerCase(Locale.ROOT);
         };
+    Map<String, Integer> runs = storage.receipts().newestRounds(3);
+    // Only the last task's job is known here. In another, an entry may be an exchange.
     String unit =
-        tasks.lastTerms().map(terms -> RoundProgram.of(terms.job()).logUnit()).orElse("round");
+        tasks
+            .lastTerms()
+            .filter(any -> runs.size() <= 1)
+            .map(terms -> RoundProgram.of(terms.job()).logUnit())
+            .orElse("log entry");
     List<List<Object>> receipts = new ArrayList<>();
     List<List<Object>> logs = new ArrayList<>();
-    for (Map.Entry<String, Integer> newest : storage.receipts().newestRounds(3).entrySet()) {
+    for (Map.Entry<String, Integer> newest : runs.entrySet()) {
       String run = newest.getKey();
       for (Receipt receipt : storage.receipts().upTo(run, newest.getValue(), SHOWN)) {
         receipts.add(
@@ -365,7 +371,10 @@ public final class SitePage implements PageServer.Subject {
                         "for a job",
                         "none was taken since this start; tributary client explain tells"
                             + " beforehand"));
-    facts.put("never", Cell.of("rows, texts, names of files, this site's key"));
+    facts.put(
+        "never",
+        Cell.of(
+            "the rows and texts themselves, names of files, this site's key. Without noise, what does leave can still reveal records"));
     return new Sheet.Facts("What would leave", facts);
   }
 

@@ -30,6 +30,7 @@ import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.views.ScoredSites;
 import io.tributary.coordinator.internal.views.ShownLoss;
+import io.tributary.coordinator.internal.views.ShownRound;
 import io.tributary.coordinator.internal.views.SiteShares;
 import io.tributary.coordinator.job.AnswerShares;
 import io.tributary.coordinator.job.BestRound;
@@ -259,6 +260,13 @@ public final class JobFigures {
         .orElse(List.of());
   }
 
+  /** Says how to read the scores of a private job. */
+  static List<Section> noise(JobSpec job, Optional<RoundRecord> kept) {
+    return ShownLoss.isNoisy(job) && kept.isPresent()
+        ? List.of(new Sheet.Prose("About the noisy scores", Look.PLAIN, PrivateResults.caveats(job, kept)))
+        : List.of();
+  }
+
   static List<Section> calibration(Optional<RoundRecord> kept) {
     return ScoreSections.of(kept.map(record -> record.heldOut().scores()).orElse(null));
   }
@@ -315,9 +323,7 @@ public final class JobFigures {
             .map(
                 record ->
                     row(
-                        record.outcome().equals("initial") && Trait.EXTRA_STEPS.holdsFor(job)
-                            ? new Sheet.Figure(record.round(), "start")
-                            : record.round(),
+                        new Sheet.Figure(record.round(), ShownRound.of(job, record.round(), record.outcome())),
                         Cell.of(record.outcome(), look(record.outcome())),
                         updates(record),
                         record.sites().size(),

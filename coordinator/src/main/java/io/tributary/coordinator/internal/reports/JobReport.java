@@ -163,6 +163,7 @@ public final class JobReport {
       sections.addAll(0, figures.warnings(history));
     }
     sections.addAll(JobFigures.answers(kept));
+    sections.addAll(JobFigures.noise(row.spec(), kept));
     sections.addAll(ClassFigures.table(job, kept, history));
     sections.addAll(JobFigures.calibration(kept));
     JobViews views = new JobViews(ledger, home, JobRow::shownState);

@@ -20,6 +20,8 @@ import java.util.stream.Stream;
  * that few persons have would show them, so each is left with no person or with enough.
  */
 public final class CoarseRows {
+  private static final String MERGE = "merge rare values in ";
+
   /** That of a site whose policy states none. */
   public static final int DEFAULT_LEAST_CELL = 10;
 
@@ -170,6 +172,11 @@ public final class CoarseRows {
         .toList();
   }
 
+  /** Whether a {@link #summary} tells of merging alone, which leaves nothing to mend. */
+  public static boolean onlyMerges(String summary) {
+    return summary.contains("(policy.least-cell), the sums " + MERGE);
+  }
+
   /** Says what is left out and merged, for the site's own eyes. */
   public Optional<String> summary() {
     List<String> merged =
@@ -188,9 +195,9 @@ public final class CoarseRows {
     String cells =
         merged.isEmpty()
             ? ""
-            : "merge rare values in "
+            : MERGE
                 + DataErrors.shown(merged)
-                + " with commoner ones, such as an extreme number with a less extreme one. That merging needs no action";
+                + " with commoner ones, such as an extreme number with a less extreme one";
     return classes.isEmpty() && cells.isEmpty()
         ? Optional.empty()
         : Optional.of(
