@@ -45,7 +45,10 @@ class ReadmeIT {
         """
             .formatted(blocks("java").get(0)));
     String java = Path.of(System.getProperty("java.home"), "bin/java").toString();
-    assertThat(run("'%s' -cp '%2$s/lib/*:%2$s/lib/engine/*' Service.java".formatted(java, DISTRIBUTION)))
+    assertThat(
+            run(
+                "'%s' -cp '%2$s/lib/*:%2$s/lib/engine/*' Service.java"
+                    .formatted(java, DISTRIBUTION)))
         .contains(answer);
   }
 
@@ -58,7 +61,8 @@ class ReadmeIT {
     Files.writeString(directory.resolve("train.py"), blocks("python").get(0));
 
     String said =
-        run("PYTHONPATH=examples/python \"${TRIBUTARY_TEST_PYTHON:-/usr/bin/python3}\" -B train.py");
+        run(
+            "PYTHONPATH=examples/python \"${TRIBUTARY_TEST_PYTHON:-/usr/bin/python3}\" -B train.py");
 
     assertThat(said.strip()).matches("(?s).*\\n\\d+\\.\\d+");
   }

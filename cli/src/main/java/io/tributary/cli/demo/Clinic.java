@@ -2,16 +2,16 @@ package io.tributary.cli.demo;
 
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.config.ThreadsVariable;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.simulation.FederationHome.SiteFiles;
-import io.tributary.common.config.ThreadsVariable;
-import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.chat.Chat;
 import io.tributary.training.chat.ChatEncoder;
 import io.tributary.training.decode.GenerationSettings;
 import io.tributary.training.decode.TokenChoice.SamplingSettings;
 import io.tributary.training.decode.TokenizerText;
+import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.pretrained.BaseTokenizers;
 import io.tributary.training.tokens.TextTokenizer;
 import java.io.IOException;

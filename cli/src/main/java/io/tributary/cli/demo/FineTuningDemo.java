@@ -126,7 +126,10 @@ public final class FineTuningDemo extends Demo<FineTuningResult> {
     try {
       model.fetch();
       say("%d sites fine-tune %s with LoRA.", Story.SITES, model.name());
-      return new Plan(model.name(), new Clinic(distribution.resolve("examples/assistant")), example("demo.yaml"));
+      return new Plan(
+          model.name(),
+          new Clinic(distribution.resolve("examples/assistant")),
+          example("demo.yaml"));
     } catch (UserErrorException e) {
       say("No pretrained model, because %s.", e.getMessage());
       say("%d sites train the built-in tiny transformer from scratch instead.", Story.SITES);

@@ -33,14 +33,13 @@ final class SiteKiller {
   private int killRound;
 
   /**
-   * Will kill {@code victim} in round {@code from}, or in the last if there are fewer. If the site is
-   * too fast to be caught at work, the next round is tried.
+   * Will kill {@code victim} in round {@code from}, or in the last if there are fewer. If the site
+   * is too fast to be caught at work, the next round is tried.
    *
    * @param quick for rounds of milliseconds: it is killed at whatever it does from then on, and
    *     started again at once
    */
-  SiteKiller(
-      LocalFederation federation, String victim, int from, boolean quick, boolean awaited) {
+  SiteKiller(LocalFederation federation, String victim, int from, boolean quick, boolean awaited) {
     this.awaited = awaited;
     this.quick = quick;
     this.federation = federation;

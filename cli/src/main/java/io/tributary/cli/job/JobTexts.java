@@ -85,7 +85,9 @@ final class JobTexts {
         .allMatch(site -> site.weightShare() == null && site.missedRounds() == null)) {
       out.printf(
           "%nThese sites contributed, and none missed a round: %s.%n",
-          job.contributors().stream().map(JobDetails.Contributor::site).collect(Collectors.joining(", ")));
+          job.contributors().stream()
+              .map(JobDetails.Contributor::site)
+              .collect(Collectors.joining(", ")));
       return;
     }
     String row = "%-24s %11s %16s  %s%n";

@@ -116,7 +116,9 @@ final class RoundTexts {
     String model = "model of round " + shown.round();
     String name =
         "%-"
-            + held.sites().stream().mapToInt(site -> site.site().length()).reduce(model.length(), Math::max)
+            + held.sites().stream()
+                .mapToInt(site -> site.site().length())
+                .reduce(model.length(), Math::max)
             + "s";
     out.println();
     if (!held.sites().isEmpty()) {

@@ -71,7 +71,9 @@ public final class RunEnding {
 
   /** Returns the verdict on some data, and below it the figures that bear it out. */
   public static List<String> verdict(String data, JobSpec job, Scores scores) {
-    return (data + ": " + ScoreWords.sentence(job, scores).replaceAll("; |, (?=AUC )", "\n  ")).lines().toList();
+    return (data + ": " + ScoreWords.sentence(job, scores).replaceAll("; |, (?=AUC )", "\n  "))
+        .lines()
+        .toList();
   }
 
   /** Says how good the model is at the sites that only validate: at all of them, then at each. */
@@ -166,7 +168,8 @@ public final class RunEnding {
   }
 
   /**
-   * Prints all of it to a file or a pipe. A person at a terminal is spared the notes and long lists.
+   * Prints all of it to a file or a pipe. A person at a terminal is spared the notes and long
+   * lists.
    *
    * @param elsewhere what has these, such as "the report"
    */

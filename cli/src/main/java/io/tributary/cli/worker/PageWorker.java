@@ -153,8 +153,7 @@ public final class PageWorker {
 
   private static String resolve(Order.Resolve order, Consumer<String> progress) {
     progress.accept("Asking the hub for the base model…");
-    JobFiles.reportTo(
-        line -> progress.accept("The coordinator " + line));
+    JobFiles.reportTo(line -> progress.accept("The coordinator " + line));
     Submission submission =
         StatedJobs.submission(
             StatedJobs.fromUntrustedYaml(order.yaml(), Draft.SOURCE),

@@ -82,7 +82,10 @@ class RunEndingTest {
     ending.remark(
         JobNote.appended(
             "The score.",
-            List.of(JobNote.plan("A caveat."), JobNote.warning(warning), JobNote.warning("At: a, b, c, d."))));
+            List.of(
+                JobNote.plan("A caveat."),
+                JobNote.warning(warning),
+                JobNote.warning("At: a, b, c, d."))));
     StringWriter terminal = new StringWriter();
     ending.printBriefly(new PrintWriter(terminal), "the report");
 
@@ -93,7 +96,8 @@ class RunEndingTest {
             "warning: At: a, b, c, d.",
             "For notes on how to read this, see the report.");
     assertThat(lines())
-        .containsExactly("The score.", "A caveat.", "warning: " + warning, "warning: At: a, b, c, d.");
+        .containsExactly(
+            "The score.", "A caveat.", "warning: " + warning, "warning: At: a, b, c, d.");
   }
 
   @Test

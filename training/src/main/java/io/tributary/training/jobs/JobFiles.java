@@ -175,7 +175,9 @@ public final class JobFiles {
                         revision,
                         (file, done, total) ->
                             progress.accept(
-                                (total < 1_000_000 ? "downloading %s" : "downloading %s: %d of %d MB")
+                                (total < 1_000_000
+                                        ? "downloading %s"
+                                        : "downloading %s: %d of %d MB")
                                     .formatted(file, done / 1_000_000, total / 1_000_000)),
                         JobFiles::requireSupported));
     if (fetches) {

@@ -263,7 +263,9 @@ public final class JobFigures {
   /** Says how to read the scores of a private job. */
   static List<Section> noise(JobSpec job, Optional<RoundRecord> kept) {
     return ShownLoss.isNoisy(job) && kept.isPresent()
-        ? List.of(new Sheet.Prose("About the noisy scores", Look.PLAIN, PrivateResults.caveats(job, kept)))
+        ? List.of(
+            new Sheet.Prose(
+                "About the noisy scores", Look.PLAIN, PrivateResults.caveats(job, kept)))
         : List.of();
   }
 
@@ -323,7 +325,8 @@ public final class JobFigures {
             .map(
                 record ->
                     row(
-                        new Sheet.Figure(record.round(), ShownRound.of(job, record.round(), record.outcome())),
+                        new Sheet.Figure(
+                            record.round(), ShownRound.of(job, record.round(), record.outcome())),
                         Cell.of(record.outcome(), look(record.outcome())),
                         updates(record),
                         record.sites().size(),
