@@ -64,7 +64,7 @@ class ReadmeIT {
         run(
             "PYTHONPATH=examples/python \"${TRIBUTARY_TEST_PYTHON:-/usr/bin/python3}\" -B train.py");
 
-    assertThat(said.strip()).matches("(?s).*\\n\\d+\\.\\d+");
+    assertThat(said).as("the loss before and after").containsPattern("(?m)^\\[[\\d.]+, [\\d.]+]$");
   }
 
   private String run(String commands) throws IOException, InterruptedException {
