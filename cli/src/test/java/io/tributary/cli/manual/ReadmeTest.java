@@ -49,12 +49,12 @@ class ReadmeTest {
   @Test
   void theSizesFromWhichPrivacyPaysAreThoseOfTheMeasuredRows() throws IOException {
     String page = Files.readString(Manual.DOCS.resolve(QUALITY));
-    List<String> sizes =
-        Manual.matches("(\\d+,000|\\d,\\d00) records", readme());
+    List<String> sizes = Manual.matches("(\\d+,000|\\d,\\d00) records", readme());
     assertThat(sizes).hasSize(2);
     // The largest alone, the second largest alone, together, and with shared noise.
     List<BigDecimal> few = numbers(Manual.matches("\\| " + sizes.get(0) + " \\|(.*)", page).get(0));
-    List<BigDecimal> many = numbers(Manual.matches("\\| " + sizes.get(1) + " \\|(.*)", page).get(0));
+    List<BigDecimal> many =
+        numbers(Manual.matches("\\| " + sizes.get(1) + " \\|(.*)", page).get(0));
     assertThat(few.get(2)).isGreaterThan(few.get(1));
     assertThat(many.get(3)).isGreaterThan(many.get(0));
   }
