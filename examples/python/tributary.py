@@ -1695,6 +1695,8 @@ def _ending(run: Run, kept_round: int, out: "Path | None") -> "list[str]":
     is_noisy = run.job.get("privacy", {}).get("protect") == "record"  # then a loss of 0 is noise that was cut off
     if rounds and None not in (before, after) and not (is_noisy and 0 in (before, after)):
         lines[0] += f": loss {before:.4f} before, {after:.4f} after"
+    if is_noisy and run.job.get("evaluate", {}).get("on") != "test":
+        lines.append("The sites' losses have the noise of differential privacy, which is large at small sites.")
     if run.job.get("keep") == "best":
         lines.append(f"kept the model of round {kept_round}, the best")
     lines += re.findall(r"(?m)^warning: .*", run.summary.get("remark") or "")

@@ -351,6 +351,10 @@ class Parts(Case):
         *lines, last = _core._ending(run, 1, False)
         self.assertEqual(lines, ["completed after 1 round: loss 2.0000 before, 0.5000 after", "warning: one", "warning: two"])
         self.assertIn("out=", last)
+        run.job = {"privacy": {"protect": "record"}}
+        self.assertIn("noise of differential privacy", _core._ending(run, 1, False)[1])
+        run.job["evaluate"] = {"on": "test"}
+        self.assertEqual(_core._ending(run, 1, False), [*lines, last])
         self.assertEqual([_core._duration(each) for each in (12, 485, 7200)], ["12 s", "8 min 5 s", "2 h"])
 
     def test_ctrl_c_says_that_the_same_call_resumes(self) -> None:
