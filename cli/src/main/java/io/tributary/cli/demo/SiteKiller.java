@@ -84,7 +84,12 @@ final class SiteKiller {
       case RESTARTED -> {
         if (connected) {
           state = State.BACK;
-          return Optional.of("site " + victim + " is back");
+          // The loss can jump now, since the model has learnt little of this site's data.
+          return Optional.of(
+              "site "
+                  + victim
+                  + " is back"
+                  + (awaited ? "" : ", so the loss counts its data again"));
         }
       }
       case BACK -> {}
