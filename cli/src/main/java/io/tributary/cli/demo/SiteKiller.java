@@ -84,12 +84,12 @@ final class SiteKiller {
       case RESTARTED -> {
         if (connected) {
           state = State.BACK;
-          // The loss can jump now, since the model has learnt little of this site's data.
+          // The model has learnt little of this site's data meanwhile.
           return Optional.of(
               "site "
                   + victim
                   + " is back"
-                  + (awaited ? "" : ", so the loss counts its data again"));
+                  + (awaited ? "" : "; the loss can jump once it includes that site"));
         }
       }
       case BACK -> {}
