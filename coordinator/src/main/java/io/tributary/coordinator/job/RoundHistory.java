@@ -18,7 +18,6 @@ import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.Json;
 import io.tributary.common.tags.ThresholdCounts;
 import io.tributary.common.tls.SiteName;
-import io.tributary.coordinator.internal.views.ShownRound;
 import io.tributary.coordinator.ledger.UploadRow;
 import io.tributary.coordinator.round.EvaluationState;
 import io.tributary.coordinator.round.HeldOutLoss;

@@ -1,4 +1,4 @@
-package io.tributary.coordinator.internal.views;
+package io.tributary.coordinator.job;
 
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.program.Trait;
