@@ -98,6 +98,30 @@ class SurroundingsIT {
   }
 
   @Test
+  void aFirstBuildCountsOurClassesAndNotThoseOfUnpackedLibraries() throws Exception {
+    Files.copy(Path.of("../tributary"), directory.resolve("tributary"));
+    Files.writeString(
+        directory.resolve("mvn"),
+        """
+        #!/bin/sh
+        ours=cli/target/classes/io/tributary theirs=readers/target/classes/tributary/shaded
+        mkdir -p $ours $theirs
+        until grep -q building said; do
+          touch $ours/A.class $ours/package-info.class $theirs/X.class $theirs/Y.class
+          sleep 0.2
+        done
+        exit 1
+        """);
+    assertThat(
+            sh(
+                """
+                chmod +x mvn; mkdir -p cli/src/main/java; touch cli/src/main/java/A.java cli/src/main/java/B.java
+                PATH=$PWD:$PATH sh tributary >said 2>&1 || cat said
+                """))
+        .contains("building: 1 of 2 classes compiled");
+  }
+
+  @Test
   void aCheckoutForCudaStaysOneUntilItIsToldOtherwise() throws Exception {
     Files.copy(Path.of("../tributary"), directory.resolve("tributary"));
     Files.writeString(
