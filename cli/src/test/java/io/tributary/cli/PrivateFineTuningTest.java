@@ -166,7 +166,10 @@ class PrivateFineTuningTest {
             "a frozen base with a head that is solved from noisy sums",
             "The interval includes the noise",
             "right for 150 of 150")
+        // On a line of its own, since a terminal gets no notes.
+        .containsPattern("(?m)^Noise gives each loss a 95% margin of about \\d")
         .doesNotContain("unread", "next to nothing");
+    assertThat(out.resolve("run/report.html")).content().contains(">loss, with noise<");
     here.run(
         0,
         "model export --model %s --format peft --out %s"

@@ -1,5 +1,7 @@
 package io.tributary.coordinator.job;
 
+import static java.util.function.Predicate.not;
+
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.PrivateScore;
@@ -110,11 +112,16 @@ public final class PrivateResults {
         .collect(Collectors.joining(" "));
   }
 
-  /** The same in the lines of a summary's remark. */
+  /**
+   * The same in the lines of a summary's remark. The loss's margin is no note: without it, a noisy
+   * loss can read as if training had done harm.
+   */
   public static String lines(JobSpec job, Optional<RoundRecord> newest) {
-    return score(job, newest).map(line -> line + "\n").orElse("")
-        + BestRound.NOTE
-        + String.join(" ", caveats(job, newest));
+    List<String> results =
+        Stream.concat(score(job, newest).stream(), margin(job, newest).stream()).toList();
+    List<String> notes = caveats(job, newest).stream().filter(not(results::contains)).toList();
+    return Stream.concat(results.stream(), Stream.of(BestRound.NOTE + String.join(" ", notes)))
+        .collect(Collectors.joining("\n"));
   }
 
   private static Optional<String> score(JobSpec job, Optional<RoundRecord> newest) {
@@ -139,14 +146,16 @@ public final class PrivateResults {
             Locale.ROOT,
             "The loss is capped at %.2f for each record, so it can look better than a plain job's.",
             PrivateScore.maxLoss(job)));
-    caveats.add(
-        newest
-            .map(RoundRecord::heldOut)
-            .filter(scored -> scored.privacy() != null)
-            .map(scored -> noiseOfLoss(job, scored))
-            .orElse("It has noise, most of all at small sites."));
+    caveats.add(margin(job, newest).orElse("It has noise, most of all at small sites."));
     caveats.add("For exact scores, run `tributary evaluate` on data of your own.");
     return caveats;
+  }
+
+  private static Optional<String> margin(JobSpec job, Optional<RoundRecord> newest) {
+    return newest
+        .map(RoundRecord::heldOut)
+        .filter(scored -> scored.privacy() != null)
+        .map(scored -> noiseOfLoss(job, scored));
   }
 
   /** A site's budget may make it add somewhat more than the job needs. */

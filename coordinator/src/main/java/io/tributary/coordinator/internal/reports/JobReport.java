@@ -20,6 +20,7 @@ import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.views.JobHistories;
 import io.tributary.coordinator.internal.views.JobResults;
 import io.tributary.coordinator.internal.views.JobViews;
+import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.BoundedSites;
 import io.tributary.coordinator.job.RoundRecord;
@@ -260,7 +261,7 @@ public final class JobReport {
                   name,
                   count,
                   report.exampleCount(),
-                  report.loss(),
+                  ShownLoss.of(row.spec(), report.loss()),
                   scores.map(Scores::headline).orElse(null),
                   scores.map(Scores::auc).orElse(null),
                   troubles.get(name)));
@@ -271,7 +272,7 @@ public final class JobReport {
             "site",
             "updates",
             "validation " + ScoreWords.unit(row.spec()),
-            "loss",
+            ShownLoss.isNoisy(row.spec()) ? "loss, with noise" : "loss",
             JobFigures.scoreName(row.spec()),
             "AUC",
             "last error"),
