@@ -109,6 +109,7 @@ final class Clinic implements Story {
     out.printf(
         "%nRight answers: %s of %s before, %s after. No site had these very questions.%n",
         rightBefore, answers.size(), rightAfter);
+    out.println("A model this small still invents answers to many other wordings.");
     return answers.get(1);
   }
 
