@@ -6,6 +6,7 @@ import io.tributary.cli.options.CoordinatorQuestion;
 import io.tributary.cli.options.NewOutput;
 import io.tributary.cli.options.TableOptions;
 import io.tributary.cli.progress.LiveLine;
+import io.tributary.cli.progress.Screen;
 import io.tributary.client.data.DataFormat;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.DataSource;
@@ -28,6 +29,7 @@ import io.tributary.coordinator.form.Draft;
 import io.tributary.coordinator.job.RoundRecord;
 import java.io.File;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -242,7 +244,7 @@ final class JobNewCommand extends Verb {
                 + System.lineSeparator()
                 + JobDraft.FOR_EFFECTS);
     if (out != null && table != null && !table.holdsPictures()) {
-      NextSteps.offerTrees(out(), commandLine().getParseResult(), out);
+      NextSteps.offerTrees(Screen.wrapping(out()), commandLine().getParseResult(), out);
     }
     return exitCode;
   }
@@ -317,11 +319,12 @@ final class JobNewCommand extends Verb {
     NewOutput.text(out, out(), text -> text.write(whole));
     if (out != null) {
       List<String> remarks = JobDraft.remarks(job);
-      remarks.stream().limit(SHOWN_REMARKS).forEach(out()::println);
+      PrintWriter screen = Screen.wrapping(out());
+      remarks.stream().limit(SHOWN_REMARKS).forEach(screen::println);
       if (remarks.size() > SHOWN_REMARKS) {
-        out().println("Further remarks in the draft: " + (remarks.size() - SHOWN_REMARKS) + ".");
+        screen.println("Further remarks in the draft: " + (remarks.size() - SHOWN_REMARKS) + ".");
       }
-      out().println("Wrote " + out + ". Read it before you give it to anybody: " + reveals);
+      screen.println("Wrote " + out + ". Read it before you give it to anybody: " + reveals);
     }
     return 0;
   }

@@ -62,8 +62,9 @@ final class RoundTexts {
                         : of.legend())));
     String heads = scores.map(Scores::heads).orElse("");
     // The digests are for scripts; `log replay` and the JSON have them too.
-    String row = "%5s %-9s %12s %8s%s" + (Screen.isWatched() ? "%n" : "  %s%n");
-    out.printf(row, "round", "outcome", "loss", "of sites", heads, "model");
+    boolean watched = Screen.isWatched();
+    String row = watched ? "%5s %-9s %8s %5s%s%n" : "%5s %-9s %12s %8s%s  %s%n";
+    out.printf(row, "round", "outcome", "loss", watched ? "sites" : "of sites", heads, "model");
     for (RoundRecord record : history) {
       RoundRecord.HeldOut held = record.heldOut();
       Double loss = ShownLoss.of(spec, record);
@@ -113,7 +114,7 @@ final class RoundTexts {
   private void sites(RoundRecord shown) {
     RoundRecord.HeldOut held = shown.heldOut();
     Scores all = held.scores();
-    String model = "model of round " + shown.round();
+    String model = (Screen.isWatched() ? "round " : "model of round ") + shown.round();
     String name =
         "%-"
             + held.sites().stream()

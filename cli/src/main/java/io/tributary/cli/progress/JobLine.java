@@ -228,7 +228,11 @@ public final class JobLine {
       return "aggregating the updates of " + who + left;
     } else if (total == 0) {
       return String.format(
-          Locale.ROOT, "waiting for %s, %.1f MB sent%s", who, status.bytesDown() / MEGA, left);
+          Locale.ROOT,
+          "waiting for %s, %.1f MB sent in all%s",
+          who,
+          status.bytesDown() / MEGA,
+          left);
     }
     return (judging ? "evaluated " : status.headExchange() != null ? "record " : "step ")
         + done
@@ -240,10 +244,11 @@ public final class JobLine {
   }
 
   private static String connected(List<String> sites, int wanted) {
+    String names = String.join(", ", sites);
     return sites.size()
         + (wanted == 0 ? "" : " of " + wanted)
         + " connected"
-        + (sites.isEmpty() ? "" : " (" + names(sites) + ")");
+        + (sites.isEmpty() || names.length() > MAX_NAMES_LENGTH ? "" : " (" + names + ")");
   }
 
   private static String names(List<String> sites) {

@@ -29,6 +29,11 @@ public final class Screen {
     return Boolean.getBoolean("tributary.terminal");
   }
 
+  /** Whether a person reads standard output on a terminal with fewer columns than these. */
+  public static boolean isNarrowerThan(int columns) {
+    return isWatched() && Measured.WIDTH < columns;
+  }
+
   /** Returns a writer to standard output that wraps sentences if a person reads them. */
   public static PrintWriter wrapping(PrintWriter out) {
     return isWatched() ? wrapping(out, () -> Measured.WIDTH) : out;

@@ -85,6 +85,7 @@ final class RunPrinter implements RunListener {
     display = new SimulationDisplay(out, job.rounds() * share(options), unit, job.objective());
     display.tokenAccuracy(
         job.countsRightTokens() || (ScoreWords.countsTokens(job) && job.evaluatesOnTest()));
+    display.narrow(Screen.isNarrowerThan(SimulationDisplay.WIDEST_ROW));
     display.namesRoundsOf(job);
     display.onTest(job.evaluatesOnTest());
     display.noisyLoss(ShownLoss.isNoisy(job));

@@ -29,6 +29,12 @@ import java.util.stream.Stream;
 public final class SimulationDisplay implements SimulationListener, Supplier<Activity> {
   private static final String COLUMNS = "%5s  %-9s %13s %8s %5s %9s %8s";
 
+  /** With the five scores of a classifier, these fill 80 columns. */
+  private static final String FEW_COLUMNS = "%5s %7s %8s %7s";
+
+  /** The width of all columns with five scores. */
+  static final int WIDEST_ROW = 114;
+
   private static final int SHOWN_SITES = 20;
   private static final int SHOWN_CLASSES = 10;
 
@@ -44,6 +50,7 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
   private boolean onTest;
   private boolean noisyLoss;
   private boolean tokenAccuracy;
+  private boolean narrow;
   private boolean resumed;
   private volatile boolean encodesOnce;
   private volatile int sites;
@@ -72,6 +79,11 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
 
   void tokenAccuracy(boolean counted) {
     tokenAccuracy = counted;
+  }
+
+  /** Leaves the outcome and the reasons for missing sites to the report. */
+  void narrow(boolean few) {
+    narrow = few;
   }
 
   void namesRoundsOf(JobSpec job) {
@@ -130,15 +142,12 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
       say(
           "\"majority\" is the accuracy of always answering the commonest class, and \"balanced\" the mean recall of the classes.");
     }
-    say(
-        COLUMNS + (noisyLoss ? "" : tokenAccuracy ? " token accuracy" : Scores.heads(objective)),
-        "round",
-        "outcome",
-        "used/selected",
-        "dropped",
-        "late",
-        "loss",
-        "seconds");
+    out.println(
+        (narrow
+                ? FEW_COLUMNS.formatted("round", "updates", "loss", "seconds")
+                : COLUMNS.formatted(
+                    "round", "outcome", "used/selected", "dropped", "late", "loss", "seconds"))
+            + (noisyLoss ? "" : tokenAccuracy ? " token accuracy" : Scores.heads(objective)));
   }
 
   @Override
@@ -171,8 +180,7 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
       out.println(
           row(
               roundName.apply(line),
-              isClamped(line.heldOutLoss()) ? Kinds.with(line, "held-out-loss", null) : line,
-              tokenAccuracy));
+              isClamped(line.heldOutLoss()) ? Kinds.with(line, "held-out-loss", null) : line));
     }
   }
 
@@ -216,17 +224,15 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
     return Activity.working("training: step " + done + " of " + allSteps + left);
   }
 
-  static String row(String round, RoundLine line, boolean tokenAccuracy) {
-    return String.format(
-            Locale.ROOT,
-            COLUMNS,
-            round,
-            line.outcome(),
-            line.folded() + "/" + line.selected(),
-            line.dropped(),
-            line.late(),
-            number("%.4f", line.heldOutLoss()),
-            number("%.2f", line.wallSeconds()))
+  String row(String round, RoundLine line) {
+    String updates = line.folded() + "/" + line.selected();
+    String loss = number("%.4f", line.heldOutLoss());
+    String seconds = number("%.2f", line.wallSeconds());
+    return (narrow
+            ? FEW_COLUMNS.formatted(
+                round, updates, line.outcome().equals("aborted") ? "aborted" : loss, seconds)
+            : COLUMNS.formatted(
+                round, line.outcome(), updates, line.dropped(), line.late(), loss, seconds))
         + (tokenAccuracy
             ? " %14s"
                 .formatted(number("%.3f", line.scores() == null ? null : line.scores().accuracy()))

@@ -3,11 +3,14 @@ package io.tributary.cli.simulate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.common.job.Objective;
+import io.tributary.common.job.Scores;
 import io.tributary.simulation.virtual.RoundLine;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class SimulationDisplayTest {
   private static final RoundLine LINE =
@@ -23,9 +26,8 @@ class SimulationDisplayTest {
     assertThat(out.toString()).contains("9 virtual sites with 1,000 to 20,000 bytes");
     display.round(LINE);
     assertThat(out.toString().strip().lines().reduce("", (a, b) -> b))
-        .isEqualTo(SimulationDisplay.row("3", LINE, false));
-    assertThat(SimulationDisplay.row("3", LINE, false))
-        .matches(" +3  committed +7/9 +1 +1 +1\\.7500 +2\\.50");
+        .isEqualTo(display.row("3", LINE));
+    assertThat(display.row("3", LINE)).matches(" +3  committed +7/9 +1 +1 +1\\.7500 +2\\.50");
   }
 
   @Test
@@ -56,7 +58,30 @@ class SimulationDisplayTest {
   void aRoundWithoutMeasurementsShowsHyphens() {
     RoundLine bare =
         new RoundLine(1, 2, "aborted", 9, 0, 9, 0, 0, null, 0, 4.5, null, null, null, null, null);
-    assertThat(SimulationDisplay.row("1", bare, false)).matches(" +1  aborted +0/9 +9 +0 +- +-");
+    SimulationDisplay display =
+        new SimulationDisplay(
+            new PrintWriter(new StringWriter()), 1, "texts", Objective.LANGUAGE_MODEL);
+    assertThat(display.row("1", bare)).matches(" +1  aborted +0/9 +9 +0 +- +-");
+    display.narrow(true);
+    assertThat(display.row("1", bare)).matches(" +1 +0/9 +aborted +-");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"CLASSIFICATION", "MULTI_LABEL", "REGRESSION", "LANGUAGE_MODEL"})
+  void theNarrowTableFitsEightyColumnsAndTheFullOneItsStatedWidth(Objective objective) {
+    for (boolean narrow : List.of(true, false)) {
+      StringWriter out = new StringWriter();
+      SimulationDisplay display = new SimulationDisplay(new PrintWriter(out), 1, "rows", objective);
+      display.narrow(narrow);
+      display.started(9, 50, 50, 90);
+      String head = out.toString().lines().reduce("", (a, b) -> b);
+      assertThat(head)
+          .endsWith("seconds" + Scores.heads(objective))
+          .hasSizeLessThanOrEqualTo(narrow ? 80 : SimulationDisplay.WIDEST_ROW);
+      assertThat(display.row("3", LINE))
+          .contains("7/9", "1.7500")
+          .hasSize(head.length() - Scores.heads(objective).length());
+    }
   }
 
   @Test
