@@ -1,5 +1,6 @@
 package io.tributary.cli.demo;
 
+import io.tributary.cli.progress.Screen;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
 import io.tributary.coordinator.internal.views.ShownLoss;
@@ -9,6 +10,7 @@ import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.IntPredicate;
 
 /** The demo's table: a line a finished round. */
 final class RoundTable {
@@ -18,6 +20,7 @@ final class RoundTable {
   private final PrintWriter out;
   private final String unit;
   private final JobSpec job;
+  private final IntPredicate tooWide;
   private int lastRound = -1;
   private int lastAttempt;
 
@@ -27,6 +30,11 @@ final class RoundTable {
    * @param unit what a loss is per
    */
   RoundTable(PrintWriter out, String unit, JobSpec job) {
+    this(out, unit, job, Screen::isNarrowerThan);
+  }
+
+  RoundTable(PrintWriter out, String unit, JobSpec job, IntPredicate tooWide) {
+    this.tooWide = tooWide;
     this.job = job;
     this.unit = unit;
     this.out = out;
@@ -67,17 +75,25 @@ final class RoundTable {
   private void record(RoundRecord record) {
     long folded = record.sites().stream().filter(site -> site.state().equals("folded")).count();
     Double nats = ShownLoss.of(job, record);
-    line(
-        "%5s  %7s  %7s%s  %7.1f  %7.1f  %7.1f%s  %s",
-        ShownRound.of(job, record.round(), record.outcome()),
-        record.sites().isEmpty() ? "-" : folded + "/" + record.sites().size(),
-        nats == null ? "-" : String.format(Locale.ROOT, "%.3f", nats),
-        bits(nats == null ? "-" : String.format(Locale.ROOT, "%.3f", nats / LN_2)),
-        record.bytesUp() / MEGA,
-        record.bytesDown() / MEGA,
-        record.seconds(),
-        Scores.cells(nats == null ? null : record.heldOut().scores()),
-        dropped(record));
+    String numbers =
+        String.format(
+            Locale.ROOT,
+            "%5s  %7s  %7s%s  %7.1f  %7.1f  %7.1f%s  ",
+            ShownRound.of(job, record.round(), record.outcome()),
+            record.sites().isEmpty() ? "-" : folded + "/" + record.sites().size(),
+            nats == null ? "-" : String.format(Locale.ROOT, "%.3f", nats),
+            bits(nats == null ? "-" : String.format(Locale.ROOT, "%.3f", nats / LN_2)),
+            record.bytesUp() / MEGA,
+            record.bytesDown() / MEGA,
+            record.seconds(),
+            Scores.cells(nats == null ? null : record.heldOut().scores()));
+    String dropped = dropped(record);
+    if (!dropped.isEmpty() && tooWide.test(numbers.length() + dropped.length())) {
+      line("%s", numbers);
+      note(dropped);
+    } else {
+      line("%s%s", numbers, dropped);
+    }
   }
 
   /** Models of bytes are usually compared in bits. */

@@ -11,13 +11,12 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class RoundTableTest {
+  private static final JobSpec JOB =
+      JobSpec.fromYaml(
+          "{name: job, rounds: 5, model: {preset: gpt-tiny}, local: {learning-rate: 0.01, batch-size: 4, epochs: 1}, round: {cohort: 2}}");
+
   private final StringWriter text = new StringWriter();
-  private final RoundTable table =
-      new RoundTable(
-          new PrintWriter(text),
-          "byte",
-          JobSpec.fromYaml(
-              "{name: job, rounds: 5, model: {preset: gpt-tiny}, local: {learning-rate: 0.01, batch-size: 4, epochs: 1}, round: {cohort: 2}}"));
+  private final RoundTable table = new RoundTable(new PrintWriter(text), "byte", JOB);
 
   private static RoundRecord record(int round, int attempt, String outcome, Double loss) {
     RoundRecord.HeldOut heldOut =
@@ -52,6 +51,16 @@ class RoundTableTest {
     assertThat(text.toString())
         .contains("1/2", "3.000", "2.079", "2.0", "3.0", "1.5")
         .contains("b: lost while training");
+  }
+
+  @Test
+  void aReasonThatWouldBreakItsRowStandsBelowIt() {
+    new RoundTable(new PrintWriter(text), "byte", JOB, columns -> columns > 70)
+        .show(List.of(record(1, 1, "committed", 2.0)));
+    assertThat(text.toString().lines())
+        .satisfiesExactly(
+            row -> assertThat(row).contains("1/2").endsWith("1.5"),
+            below -> assertThat(below.strip()).isEqualTo("b: lost while training"));
   }
 
   @Test
