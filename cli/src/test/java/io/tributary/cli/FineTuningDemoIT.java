@@ -109,6 +109,10 @@ class FineTuningDemoIT {
     }
     String said = Files.readString(out);
     assertThat(said).contains("while it trained", " 3/4 ", "is back", "your own texts");
+    assertThat(said)
+        .as("the killed site misses one round, however fast the machine is")
+        .containsOnlyOnce(" 3/4 ")
+        .doesNotContain(" 3/3 ");
     JsonNode result = Json.MAPPER.readTree(said.lines().reduce("", (earlier, last) -> last));
     assertThat(
             Stream.of("sitesStarted", "sitesKilled", "sitesRejoined")

@@ -2,6 +2,7 @@ package io.tributary.cli.demo;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.cli.demo.SiteKiller.Meanwhile;
 import io.tributary.cli.job.NextSteps;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.config.ConfigReader;
@@ -164,8 +165,9 @@ public final class FineTuningDemo extends Demo<FineTuningResult> {
 
   @Override
   List<String> startSites(LocalFederation federation) throws IOException {
-    // In the first round, so that enough rounds are left to learn what this site knows.
-    killer = new SiteKiller(federation, federation.home().sites().get(1), 1, false, false);
+    // The model needs all later rounds to learn what this site knows.
+    killer =
+        new SiteKiller(federation, federation.home().sites().get(1), 1, false, Meanwhile.PAUSES);
     return super.startSites(federation);
   }
 

@@ -1,5 +1,6 @@
 package io.tributary.cli.demo;
 
+import io.tributary.cli.demo.SiteKiller.Meanwhile;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.SiteConfig;
@@ -235,7 +236,7 @@ public final class HeartsDemo extends Demo<HeartsDemo.Result> {
 
   @Override
   List<String> startSites(LocalFederation federation) throws IOException {
-    killer = new SiteKiller(federation, HOSPITALS.get(1).site(), 1, true, true);
+    killer = new SiteKiller(federation, HOSPITALS.get(1).site(), 1, true, Meanwhile.WAITS);
     return super.startSites(federation);
   }
 

@@ -1,5 +1,6 @@
 package io.tributary.cli.demo;
 
+import io.tributary.cli.demo.SiteKiller.Meanwhile;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.data.TextDataset;
@@ -125,7 +126,13 @@ public final class ShakespeareDemo extends Demo<DemoResult> {
   @Override
   List<String> startSites(LocalFederation federation) throws IOException {
     List<String> sites = federation.home().sites();
-    killer = new SiteKiller(federation, sites.get(1), 2, false, options.masked);
+    killer =
+        new SiteKiller(
+            federation,
+            sites.get(1),
+            2,
+            false,
+            options.masked ? Meanwhile.WAITS : Meanwhile.GOES_ON);
     return super.startSites(federation);
   }
 

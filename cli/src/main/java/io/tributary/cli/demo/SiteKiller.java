@@ -24,13 +24,24 @@ final class SiteKiller {
     BACK
   }
 
+  /** What the job does while the site is away. */
+  enum Meanwhile {
+    /** Rounds go on without it. How many depends on the machine. */
+    GOES_ON,
+    /** The round ends without it. The job is then paused until the site is back. */
+    PAUSES,
+    /** No round can end without it. */
+    WAITS
+  }
+
   private final LocalFederation federation;
   private final String victim;
   private final boolean quick;
-  private final boolean awaited; // rounds do not go on without it
+  private final Meanwhile meanwhile;
 
   private State state = State.WAITING;
   private int killRound;
+  private boolean paused;
 
   /**
    * Will kill {@code victim} in round {@code from}, or in the last if there are fewer. If the site
@@ -39,8 +50,9 @@ final class SiteKiller {
    * @param quick for rounds of milliseconds: it is killed at whatever it does from then on, and
    *     started again at once
    */
-  SiteKiller(LocalFederation federation, String victim, int from, boolean quick, boolean awaited) {
-    this.awaited = awaited;
+  SiteKiller(
+      LocalFederation federation, String victim, int from, boolean quick, Meanwhile meanwhile) {
+    this.meanwhile = meanwhile;
     this.quick = quick;
     this.federation = federation;
     this.victim = victim;
@@ -75,13 +87,28 @@ final class SiteKiller {
             status.history().stream().anyMatch(record -> record.round() == killRound)
                 || status.round() > killRound;
         boolean last = killRound == status.rounds();
-        if (awaited ? !connected : over || (last && !connected)) {
+        if (meanwhile == Meanwhile.WAITS ? !connected : over || (last && !connected)) {
           federation.startSite(victim);
           state = State.RESTARTED;
-          return Optional.of("started site " + victim + " again");
+          paused = meanwhile == Meanwhile.PAUSES && !last;
+          if (paused) {
+            federation.admin().pause(status.job());
+          }
+          return Optional.of(
+              "started site " + victim + " again" + (paused ? ", and paused the job for it" : ""));
         }
       }
       case RESTARTED -> {
+        if (paused) {
+          // A paused job's status does not follow the sites.
+          connected =
+              federation.admin().sites().stream()
+                  .anyMatch(each -> each.site().equals(victim) && each.connected());
+          if (connected || !federation.process(victim).alive()) {
+            federation.admin().resume(status.job());
+            paused = false;
+          }
+        }
         if (connected) {
           state = State.BACK;
           // The model has learnt little of this site's data meanwhile.
@@ -89,7 +116,9 @@ final class SiteKiller {
               "site "
                   + victim
                   + " is back"
-                  + (awaited ? "" : "; the loss can jump once it includes that site"));
+                  + (meanwhile == Meanwhile.GOES_ON
+                      ? "; the loss can jump once it includes that site"
+                      : ""));
         }
       }
       case BACK -> {}
