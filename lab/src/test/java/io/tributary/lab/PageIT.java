@@ -135,6 +135,9 @@ class PageIT {
 
       assertThat(federation.process(LocalFederation.COORDINATOR).await(Duration.ofMinutes(1)))
           .isTrue();
+      // The live page calls the ended coordinator until it is left, and the log is the browser's.
+      browser.open("about:blank");
+      assertThat(browser.log("browser")).allMatch(line -> line.contains("net::ERR_"));
       browser.open(
           JobSheet.report(
                   home.coordinatorHome(),
@@ -148,7 +151,7 @@ class PageIT {
               .toString());
       browser.await("verified up to round 40");
       browser.picture("report", "light", 1240, 1200);
-      assertThat(browser.log("browser")).allMatch(line -> line.contains("/v1/events"));
+      assertThat(browser.log("browser")).isEmpty();
     }
   }
 
