@@ -4,7 +4,7 @@
 
   <groupId>io.tributary</groupId>
   <artifactId>tributary-parent</artifactId>
-  <version>0.4.0</version>
+  <version>0.5.0</version>
   <packaging>pom</packaging>
   <name>Tributary</name>
   <description>Federated learning for the JVM: rounds over mutual TLS, updates only, exact sums.</description>

@@ -9,7 +9,8 @@ import java.util.Optional;
 public enum DefaultsVersion {
   V0_2_0,
   V0_3_0,
-  V0_4_0;
+  V0_4_0,
+  V0_5_0;
 
   public static final String KEY = "defaults";
 
