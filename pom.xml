@@ -18,12 +18,12 @@
   <modules>
     <module>common</module>
     <module>certs</module>
-    <module>nd4j-libraries</module>
-    <module>readers</module>
-    <module>tokenizer</module>
-    <module>natives/local</module>
+    <module>packaging/nd4j-libraries</module>
+    <module>packaging/readers</module>
+    <module>packaging/tokenizer</module>
+    <module>packaging/natives/local</module>
     <module>training</module>
-    <module>compat-transformer</module>
+    <module>packaging/compat-transformer</module>
     <module>client</module>
     <module>coordinator</module>
     <module>simulation</module>
@@ -812,9 +812,9 @@
         <jdk>[1,)</jdk>
       </activation>
       <modules>
-        <module>bom</module>
-        <module>natives</module>
-        <module>predict</module>
+        <module>packaging/bom</module>
+        <module>packaging/natives</module>
+        <module>packaging/predict</module>
       </modules>
     </profile>
     <profile>

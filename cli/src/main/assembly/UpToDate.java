@@ -15,7 +15,8 @@ final class UpToDate {
     Path root = Path.of(arguments[0]);
     List<Path> sources = new ArrayList<>();
     Stream.of("pom.xml", ".mvn", "examples/jobs").map(root::resolve).forEach(sources::add);
-    try (Stream<Path> modules = Files.list(root)) {
+    try (Stream<Path> modules =
+        Stream.concat(Files.list(root), Files.list(root.resolve("packaging")))) {
       modules.forEach(
           module -> sources.addAll(List.of(module.resolve("pom.xml"), module.resolve("src/main"))));
     }

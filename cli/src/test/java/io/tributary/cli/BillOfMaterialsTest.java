@@ -38,7 +38,7 @@ class BillOfMaterialsTest {
     String project = Files.readString(ROOT.resolve("pom.xml"));
     Matcher version = Pattern.compile("<version>([^<]+)</version>").matcher(project);
     assertThat(version.find()).isTrue();
-    String bom = Files.readString(ROOT.resolve("bom").resolve("pom.xml"));
+    String bom = Files.readString(ROOT.resolve("packaging/bom/pom.xml"));
     for (String library : LIBRARIES) {
       assertThat(bom)
           .containsPattern(
@@ -64,7 +64,7 @@ class BillOfMaterialsTest {
             .map(BillOfMaterialsTest::lastNames)
             .toList();
     assertThat(
-            Files.readAllLines(ROOT.resolve("bom/public-packages")).stream()
+            Files.readAllLines(ROOT.resolve("packaging/bom/public-packages")).stream()
                 .filter(line -> !line.startsWith("#"))
                 .map(BillOfMaterialsTest::lastNames))
         .containsExactlyElementsOf(promised);

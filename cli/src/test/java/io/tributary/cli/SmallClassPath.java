@@ -21,7 +21,7 @@ public final class SmallClassPath implements BiFunction<Path, Object, String> {
   static BiFunction<Path, Object, String> load() throws IOException, ReflectiveOperationException {
     List<String> excluded =
         Pattern.compile("<exclusion><groupId>(.+?)</groupId><artifactId>(.+?)<")
-            .matcher(Files.readString(Path.of("../predict/pom.xml")))
+            .matcher(Files.readString(Path.of("../packaging/predict/pom.xml")))
             .results()
             .map(
                 each ->

@@ -98,7 +98,8 @@ class StrangersTextTest {
   @Tag("slow")
   void nothingElseDecidesWhatIsSeen() throws IOException {
     Pattern own = Pattern.compile("isISOControl|\\\\p\\{C|Character\\.FORMAT");
-    try (Stream<Path> modules = Files.list(Path.of(".."))) {
+    try (Stream<Path> modules = 
+        Stream.concat(Files.list(Path.of("..")), Files.list(Path.of("../packaging")))) {
       for (Path module : modules.filter(each -> Files.exists(each.resolve("pom.xml"))).toList()) {
         Path sources = module.resolve("src/main/java");
         if (module.endsWith("examples") || !Files.exists(sources)) {

@@ -104,7 +104,7 @@ class SurroundingsIT {
         directory.resolve("mvn"),
         """
         #!/bin/sh
-        ours=cli/target/classes/io/tributary theirs=readers/target/classes/tributary/shaded
+        ours=cli/target/classes/io/tributary theirs=packaging/readers/target/classes/tributary/shaded
         mkdir -p $ours $theirs
         until grep -q building said; do
           touch $ours/A.class $ours/package-info.class $theirs/X.class $theirs/Y.class

@@ -276,8 +276,8 @@ class ModuleRulesTest {
             .filter(name -> !name.startsWith("transformer.") && !name.startsWith("common.update."))
             .toList();
     Set<String> exposed = ExposedTypes.in(classes, api);
-    Files.readAllLines(Path.of("../bom/exposed-before-checks")).forEach(exposed::remove);
-    assertThat(exposed).as("hide the member, or add the type to bom/public-classes").isEmpty();
+    Files.readAllLines(Path.of("../packaging/bom/exposed-before-checks")).forEach(exposed::remove);
+    assertThat(exposed).as("hide the member, or add the type to packaging/bom/public-classes").isEmpty();
   }
 
   @Test

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A class joins the Java API only by a line in {@code bom/public-classes}. */
+/** A class joins the Java API only by a line in {@code packaging/bom/public-classes}. */
 class PublicClassesTest {
   private static final String ROOT = "io.tributary.";
   private static List<String> today;
@@ -71,7 +71,7 @@ class PublicClassesTest {
   @Test
   void publicPackagesHaveNoOtherPublicClass() throws IOException {
     assertThat(missingFrom(lines("public-classes")))
-        .as("hide the class, move it below internal, or promise it for ever in bom/public-classes")
+        .as("hide the class, move it below internal, or promise it for ever in packaging/bom/public-classes")
         .isEmpty();
   }
 
@@ -96,7 +96,7 @@ class PublicClassesTest {
   @ParameterizedTest
   @MethodSource("io.tributary.lab.Release#all")
   void theListHasAllThatAReleaseOffered(Release release) throws IOException {
-    try (JarFile jar = new JarFile("../bom/baseline/" + release.commit() + "/api.jar")) {
+    try (JarFile jar = new JarFile("../packaging/bom/baseline/" + release.commit() + "/api.jar")) {
       assertThat(publicIn(new ClassFileImporter().importJar(jar)))
           .contains("common.job.JobSpec")
           .isSubsetOf(lines("public-classes"));

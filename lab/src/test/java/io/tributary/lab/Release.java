@@ -11,10 +11,10 @@ import java.util.List;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 
-/** A line of bom/releases, and what releases/record has kept of it. */
+/** A line of packaging/bom/releases, and what releases/record has kept of it. */
 record Release(String commit) {
   static List<Release> all() throws IOException {
-    return Files.readAllLines(Path.of("../bom/releases")).stream()
+    return Files.readAllLines(Path.of("../packaging/bom/releases")).stream()
         .filter(line -> !line.isBlank() && !line.startsWith("#"))
         .map(Release::new)
         .toList();

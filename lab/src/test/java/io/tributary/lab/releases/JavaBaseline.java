@@ -5,9 +5,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** What {@code bom/baseline/record} has kept of the release with this commit. */
+/** What {@code packaging/bom/baseline/record} has kept of the release with this commit. */
 record JavaBaseline(String commit) {
-  private static final Path BOM = Path.of("../bom");
+  private static final Path BOM = Path.of("../packaging/bom");
 
   static List<JavaBaseline> all() throws IOException {
     return lines(BOM.resolve("releases")).stream().map(JavaBaseline::new).toList();

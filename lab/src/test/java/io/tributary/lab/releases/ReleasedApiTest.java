@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The public packages of every release in {@code bom/releases} are still there. */
+/** The public packages of every release in {@code packaging/bom/releases} are still there. */
 class ReleasedApiTest {
   private static final String RELEASES = "io.tributary.lab.releases.JavaBaseline#all";
 
@@ -35,7 +35,7 @@ class ReleasedApiTest {
   @ParameterizedTest
   @MethodSource(RELEASES)
   void theBaselineIsOfTheReleasesCommit(JavaBaseline release) throws IOException {
-    assertThat(release.file("api.jar")).as("run bom/baseline/record %s", release.commit()).exists();
+    assertThat(release.file("api.jar")).as("run packaging/bom/baseline/record %s", release.commit()).exists();
     try (ZipFile jar = new ZipFile(release.file("api.jar").toFile())) {
       assertThat(jar.getInputStream(jar.getEntry("COMMIT")))
           .asString(UTF_8)

@@ -15,7 +15,7 @@ import org.jspecify.annotations.NullMarked;
 import tributary.shaded.twelvemonkeys.imageio.plugins.jpeg.JPEGImageReaderSpi;
 
 /**
- * Stands in for {@code ImageIO} within our copy of TwelveMonkeys; see {@code readers/pom.xml}. So
+ * Stands in for {@code ImageIO} within our copy of TwelveMonkeys; see {@code packaging/readers}. So
  * that copy neither registers with the host nor takes its plug-ins, and writes no image to a
  * temporary file.
  */

@@ -5,6 +5,7 @@
     <groupId>io.tributary</groupId>
     <artifactId>tributary-parent</artifactId>
     <version>0.5.0</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>tributary-readers</artifactId>
   <name>Tributary's file readers</name>
@@ -126,7 +127,7 @@
                 </transformer>
                 <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
                   <resource>META-INF/TwelveMonkeys.txt</resource>
-                  <file>${project.basedir}/../cli/src/main/dist/licenses/TwelveMonkeys.txt</file>
+                  <file>${project.basedir}/../../cli/src/main/dist/licenses/TwelveMonkeys.txt</file>
                 </transformer>
               </transformers>
             </configuration>

@@ -5,6 +5,7 @@
     <groupId>io.tributary</groupId>
     <artifactId>tributary-parent</artifactId>
     <version>0.5.0</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>tributary-nd4j-libraries</artifactId>
   <name>Tributary's libraries for ND4J</name>

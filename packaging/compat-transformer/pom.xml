@@ -5,6 +5,7 @@
     <groupId>io.tributary</groupId>
     <artifactId>tributary-parent</artifactId>
     <version>0.5.0</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>tributary-transformer</artifactId>
   <name>Tributary transformer</name>
