@@ -108,9 +108,15 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <!-- llama.cpp with its natives: an engine that owes us nothing, for tests of what we export. -->
       <groupId>de.kherud</groupId>
       <artifactId>llama</artifactId>
+      <version>4.2.0</version>
       <scope>test</scope>
+      <exclusions>
+        <!-- Annotations that only its compiler reads. -->
+        <exclusion><groupId>org.jetbrains</groupId><artifactId>annotations</artifactId></exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>dev.langchain4j</groupId>
