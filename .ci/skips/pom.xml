@@ -8,7 +8,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>tributary-ci-skips</artifactId>
-  <name>Tributary's log of test outcomes</name>
+  <name>Tributary's choice of tests, and log of their outcomes</name>
   <description>No module of the build, because its tests are skipped on purpose. The script prepare builds it.</description>
 
   <properties>
@@ -36,7 +36,6 @@
     <dependency>
       <groupId>net.jqwik</groupId>
       <artifactId>jqwik-api</artifactId>
-      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>net.jqwik</groupId>

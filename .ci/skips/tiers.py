@@ -2,7 +2,7 @@
 
     tiers.py TESTS [OUTCOMES PART...]
 
-TestList writes the file TESTS. OUTCOMES has a directory PART-STAGE for each run of Maven.
+TestList writes the file TESTS. OUTCOMES has a directory PART-STAGE for each run of Maven, and the choices of turns.py.
 """
 
 from __future__ import annotations
@@ -11,53 +11,33 @@ import re
 import sys
 from collections.abc import Iterator
 from pathlib import Path
-from typing import NamedTuple
 
+from inventory import Test, read_tests
 from summary import read_outcomes
 
-PART_TAGS = {"release", "packages", "repeats", "measures"}
-TAGS = PART_TAGS | {"slow", "sized", "gpu"}
+TAGS = {"slow", "heavy", "measures", "sized", "gpu"}
 
 
-class Test(NamedTuple):
-    module: Path
-    name: str
-    engine: str
-    tags: set[str]
-    ignored_tags: set[str]
-
-    @property
-    def outer_class(self) -> str:
-        return re.split("[$#]", self.name)[0]
-
-    @property
-    def parts(self) -> set[str]:
-        parts = self.tags & PART_TAGS or {"change"}
-        if "sized" in self.tags or self.engine == "jqwik":
-            parts.add("kills" if self.outer_class.endswith("IT") else "repeats")
-        return parts
-
-
-def read_tests(file: Path) -> Iterator[Test]:
-    for line in file.read_text(encoding="utf-8").splitlines():
-        module, name, engine, written = line.split("\t")
-        own = {tag for tag in written.split() if tag.startswith(f"{engine}:")}
-        yield Test(Path(module), name, engine, {tag.partition(":")[2] for tag in own}, set(written.split()) - own)
+def is_due(test: Test, part: str, chosen: set[str]) -> bool:
+    if test.name in chosen:
+        return True
+    if part == "change":
+        return "slow" not in test.tags and not test.is_rehearsal
+    if "sized" in test.tags or test.engine == "jqwik":
+        return part == ("kills" if test.starts_processes else "repeats")
+    return part == "measures" and "measures" in test.tags
 
 
 def misplacements(test: Test) -> Iterator[str]:
-    is_integration = test.outer_class.endswith("IT")
     for tag in sorted(test.tags - TAGS):
         yield f"its tag {tag} must be one of {', '.join(sorted(TAGS))}"
     for tag in sorted(test.ignored_tags):
         yield f"{test.engine} ignores the tag {tag}, so use {test.engine}'s own annotation"
-    if test.tags & PART_TAGS and "slow" not in test.tags:
+    if test.tags & {"heavy", "measures"} and "slow" not in test.tags:
         yield "it also needs the tag slow"
     if not test.outer_class.endswith(("Test", "IT", "Rehearsal")):
         yield "its class's name must end in Test, IT or Rehearsal"
-    if "packages" in test.tags and not is_integration:
-        yield "the part packages runs only classes whose name ends in IT"
-    if is_integration and "maven-failsafe-plugin" not in (test.module / "pom.xml").read_text(encoding="utf-8"):
+    if test.starts_processes and "maven-failsafe-plugin" not in (test.module / "pom.xml").read_text(encoding="utf-8"):
         yield "its module runs no class whose name ends in IT, so add Failsafe to pom.xml"
 
 
@@ -72,16 +52,17 @@ def unnamed_python_tests(module: Path) -> Iterator[str]:
 
 
 def left_out(tests: list[Test], outcomes: Path, part: str) -> Iterator[str]:
-    stages = outcomes.glob(f"{part}-*")
+    stages = outcomes.glob(f"{part}-*/")
+    chosen = {name for file in outcomes.glob(f"{part}-*.chosen") for name in file.read_text(encoding="utf-8").split()}
     seen = {outcome.test for stage in stages for outcome in read_outcomes(stage) if outcome.status != "timed"}
     for test in tests:
         # A class has an outcome of its own only if it has failed or was skipped as a whole.
-        if part in test.parts and seen.isdisjoint((test.name, test.name.partition("#")[0], test.outer_class)):
+        if is_due(test, part, chosen) and seen.isdisjoint(test.names):
             yield test.name
 
 
 def main(arguments: list[str]) -> int:
-    tests = list(read_tests(Path(arguments[0])))
+    tests = read_tests(Path(arguments[0]))
     problems = [f"{test.name} belongs to no tier: {why}" for test in tests for why in misplacements(test)]
     for module in sorted({test.module for test in tests}):
         problems += [f"{name} belongs to no tier: no Java test names it" for name in unnamed_python_tests(module)]
@@ -91,7 +72,6 @@ def main(arguments: list[str]) -> int:
         problems.append(f"{arguments[0]} lists no test")
     for problem in problems:
         print(f"ERROR {problem}")
-    print(f"Of {len(tests)} test methods, {sum('change' in test.parts for test in tests)} run for every change.")
     return 1 if problems else 0
 
 

@@ -151,7 +151,7 @@ class AttackCommandTest {
 
   @Test
   @Tag("slow")
-  @Tag("release")
+  @Tag("heavy")
   void theExamplesInJavaAndPythonGetTheirRowsAndColumns() {
     assumeTrue(Files.isExecutable(Path.of(PYTHON)), "needs Python");
     String with = " --python " + PYTHON + " --with ../examples/attacks/";

@@ -17,7 +17,7 @@ class AttackOfflineIT {
   @TempDir Path directory;
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void itGoesOnWithThePlays() throws Exception {
     assertThat(attack(0, "--only=words"))
         .contains("without hearts", "without digits", "without spam", "| plays | words |");

@@ -45,13 +45,13 @@ class CloneEqualsFileTest {
   private final Map<ObjectNode, Optional<Submission>> known = new HashMap<>();
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void settingAndUnsettingEveryKeyEqualsEditingTheFile() throws IOException {
     compare(DRAFTS.subList(0, 1));
   }
 
   @Test
-  @Tag("repeats")
+  @Tag("heavy")
   void soItIsForTheOtherDrafts() throws IOException {
     compare(DRAFTS.subList(1, DRAFTS.size()));
   }

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Timeout;
  */
 @Tag("slow")
 @Timeout(900)
-@Tag("release")
+@Tag("heavy")
 class ConsortiumIT extends ExampleFederation {
   private static final List<String> SITES = List.of("a", "b", "c", "d", "e", "f");
   private static final String TRAINING =

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Timeout;
 
 @Tag("slow")
 @Timeout(600)
-@Tag("release")
+@Tag("heavy")
 class DatabasesIT {
   private static String jarOf(Class<?> driver) throws Exception {
     return Path.of(driver.getProtectionDomain().getCodeSource().getLocation().toURI()).toString();

@@ -63,7 +63,7 @@ class DemoIT {
 
   @Test
   @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc to measure memory")
-  @Tag("release")
+  @Tag("heavy")
   void endsWithOneJsonObjectAndASiteKilledAndBack() throws Exception {
     Path output = directory.resolve("out");
     Path home = directory.resolve("home");
@@ -124,7 +124,7 @@ class DemoIT {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void anInterruptLeavesNoProcessAndNoTemporaryFilesBehind() throws Exception {
     Path output = directory.resolve("out");
     Process process = demo(output, "--sites", "2", "--no-kill", "--no-baseline");

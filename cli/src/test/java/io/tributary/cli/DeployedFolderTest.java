@@ -63,7 +63,7 @@ class DeployedFolderTest extends ExampleFederation {
 
   @ParameterizedTest
   @Tag("slow")
-  @Tag("release")
+  @Tag("heavy")
   @EnumSource(
       names = {"ROWS", "TEXTS", "TAGGED_TEXTS", "CONVERSATIONS", "IMAGES", "IMAGES_FROM_SCRATCH"})
   void everyKindOfModelAnswersAsItsOriginal(DataKind kind) throws IOException {
@@ -100,7 +100,7 @@ class DeployedFolderTest extends ExampleFederation {
 
   @Test
   @Tag("slow")
-  @Tag("release")
+  @Tag("heavy")
   void onlyASiteDeploysAPersonalModel() throws Exception {
     federate("patients");
     start("north", "south");

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.nd4j.linalg.factory.Nd4j;
 
 @Tag("slow")
-@Tag("release")
+@Tag("heavy")
 @Timeout(600)
 class Dl4jGuideIT extends ExampleFederation {
   private static final Pattern PROGRAM =

@@ -63,7 +63,7 @@ class DraftedAnalysisTest extends ExampleFederation {
   /** Masking at 18 sites is too costly to run twice for every change. */
   @Test
   @Tag("slow")
-  @Tag("repeats")
+  @Tag("heavy")
   void soHaveTheInventedPatients() throws IOException {
     assertCurves(Patients.INVENTED);
   }

@@ -47,7 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 @Tag("slow")
-@Tag("release")
+@Tag("heavy")
 class FamilyPresetsIT {
   private static final String TOKENIZER = "/all-minilm-l6-v2-tokenizer.json";
   private static final List<String> SITES = List.of("north", "south");

@@ -30,7 +30,7 @@ class FineTuningDemoIT {
   @TempDir Path directory;
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void aLongThrottleLeadsToTheTinyTransformer() throws Exception {
     HttpServer hub =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
@@ -60,7 +60,7 @@ class FineTuningDemoIT {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void thePretrainedModelIsFineTunedWithTheVectorKernels() throws Exception {
     JsonNode model = ConfigReader.readYamlKeys(Path.of("../examples/jobs/demo.yaml")).path("model");
     try {

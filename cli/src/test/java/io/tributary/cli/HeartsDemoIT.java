@@ -53,7 +53,7 @@ class HeartsDemoIT {
 
   @ParameterizedTest
   @MethodSource(Patients.OF_HEARTS)
-  @Tag("release")
+  @Tag("heavy")
   void everyHospitalGetsTheModelAndNoneLoadsTheMathsLibrary(Patients patients) throws Exception {
     JsonNode result = demo(patients, "--home", directory.resolve("home").toString());
     assertThat(result.path("killed").asInt()).isEqualTo(1);
@@ -85,7 +85,7 @@ class HeartsDemoIT {
 
   @ParameterizedTest
   @MethodSource(Patients.OF_HEARTS)
-  @Tag("release")
+  @Tag("heavy")
   void privateRecordsCostTheHospitalsLittle(Patients patients) throws Exception {
     JsonNode rows = demo(patients, "--epsilon", "3").path("rows");
     assertThat(rows.at("/2/epsilon").asDouble()).isEqualTo(3);

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(900)
 class ImageTutorialIT {
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void foldersOfImagesBecomeAPrediction(@TempDir Path directory) throws Exception {
     Files.createSymbolicLink(
         directory.resolve("examples"),

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(600)
 class OnnxGuideTest {
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void theGuidesCodeGivesOurProbabilitiesInOnnxRuntime(@TempDir Path directory) throws Exception {
     String python = System.getenv("TRIBUTARY_TEST_TRANSFORMERS");
     assumeTrue(python != null, "TRIBUTARY_TEST_TRANSFORMERS names no Python with transformers");

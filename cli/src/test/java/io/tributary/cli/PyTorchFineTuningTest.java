@@ -103,7 +103,7 @@ class PyTorchFineTuningTest extends ExampleFederation {
 
   @Test
   @Tag("slow")
-  @Tag("release")
+  @Tag("heavy")
   void aQuantizedBaseIsTrainedWhereBitsandbytesIsAndServesTheOtherCommands() throws Exception {
     usePython();
     federate("messages");

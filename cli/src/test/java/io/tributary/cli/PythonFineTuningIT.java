@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(600)
 class PythonFineTuningIT {
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void pythonSimulatesAndSubmitsJobsThatNameAModel(@TempDir Path directory) throws Exception {
     new PythonTests(TrainersIT.python("numpy"), Path.of("../examples/python"), directory)
         .unittest("test_fine_tuning");

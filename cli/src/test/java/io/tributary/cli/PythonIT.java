@@ -32,7 +32,7 @@ class PythonIT {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void killsLongPathsAndChangedStudiesAreHandled() throws Exception {
     python(EXAMPLES, "numpy, pip").unittest("test_tributary.Hard");
   }
@@ -48,14 +48,14 @@ class PythonIT {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void modulesOfEveryKindAreTrainedRightly() throws Exception {
     python(EXAMPLES, "torch").unittest("test_modules");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"test_server_functions", "test_corrections"})
-  @Tag("release")
+  @Tag("heavy")
   void thePackageRunsNewAndPublishedAlgorithms(String tests) throws Exception {
     python(PACKAGE, "torch, pandas").warmUnittest(tests);
   }
@@ -67,25 +67,25 @@ class PythonIT {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void workersAreNewProcessesWithTheScriptsCodeAndLoseNoLine() throws Exception {
     python(PACKAGE, "torch").unittest("test_workers");
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void flowerAppsRunUnchangedAndGiveFlowersModel() throws Exception {
     pythonOf("TRIBUTARY_TEST_TRANSFORMERS", "flwr").warmUnittest("test_flower");
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void soDoAppsWithTheirOwnStrategy() throws Exception {
     pythonOf("TRIBUTARY_TEST_TRANSFORMERS", "flwr").warmUnittest("test_strategies");
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void soTheyDoWithTheOldestFlower() throws Exception {
     pythonOf("TRIBUTARY_TEST_OLD_FLOWER", "Flower 1.22").warmUnittest("test_strategies");
   }
@@ -96,13 +96,13 @@ class PythonIT {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void aPapersExperimentGoesFromItsDataToItsPlotAndToMlflow() throws Exception {
     pythonOf("TRIBUTARY_TEST_TRANSFORMERS", "peft and mlflow").unittest("test_paper");
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void theNotebookRunsFromTopToBottom() throws Exception {
     assertThat(
             python(EXAMPLES, "nbconvert, ipykernel, sklearn, matplotlib")

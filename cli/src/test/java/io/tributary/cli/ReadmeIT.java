@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the README's job and code as they stand. FineTuningDemoIT runs its first command. */
 @Tag("slow")
-@Tag("release")
+@Tag("heavy")
 @Timeout(1800)
 class ReadmeIT {
   private static final Path DISTRIBUTION =

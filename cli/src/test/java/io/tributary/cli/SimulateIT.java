@@ -117,13 +117,13 @@ class SimulateIT {
 
   /** FederationIT compares a plain job with one thread. */
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void aSimulatedRunWithTwoThreadsGivesTheDeployedRunsModelBitForBit() throws Exception {
     givesTheDeployedRunsModel(2);
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void soDoesAMaskedJobWithItsMasksAndWithout() throws Exception {
     Files.writeString(job, JOB + "privacy: {masked: true}");
     givesTheDeployedRunsModel(1);
@@ -133,7 +133,7 @@ class SimulateIT {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void aStudyIsWorkedThroughThoughOneOfItsProcessesIsKilled() throws Exception {
     Path study = Files.createDirectory(directory.resolve("study"));
     List<String> names = List.of("a", "b", "c");
@@ -165,7 +165,7 @@ class SimulateIT {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void aSweepThatIsKilledGoesOnInTwoProcessesToTheSameDigest() throws Exception {
     String words =
         " sweep --job ../examples/patients/job.yaml --data ../examples/patients/north.csv --sites 3"
@@ -232,7 +232,7 @@ class SimulateIT {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void killedAgainAndAgainItGoesOnToTheSameModel() throws Exception {
     Object[] what = {"--sites", 6, "--dropout", 0.2, "--partition", "dirichlet:0.5"};
     JsonNode whole = simulated(what);

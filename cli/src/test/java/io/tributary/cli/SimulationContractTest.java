@@ -91,7 +91,7 @@ class SimulationContractTest extends ExampleFederation {
 
   @Test
   @Tag("slow")
-  @Tag("release")
+  @Tag("heavy")
   @Timeout(600)
   void theDefaultNumberOfTreesGivesTheSameModelBothWays() throws Exception {
     everyDraftedJobGivesTheSameModelBothWays(SiteFiles.TABLE, "--label sick --analysis trees");

@@ -75,7 +75,7 @@ class SpamDemoIT {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc to measure memory")
   void learnsAcrossSitesThatSeeOneKindEach() throws Exception {
     learns("--model", jar().toString());
@@ -83,7 +83,7 @@ class SpamDemoIT {
 
   @Test
   @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc to measure memory")
-  @Tag("release")
+  @Tag("heavy")
   void findsItsEncoderByItself() throws Exception {
     learns();
   }

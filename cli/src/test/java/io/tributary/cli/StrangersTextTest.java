@@ -98,7 +98,7 @@ class StrangersTextTest {
   @Tag("slow")
   void nothingElseDecidesWhatIsSeen() throws IOException {
     Pattern own = Pattern.compile("isISOControl|\\\\p\\{C|Character\\.FORMAT");
-    try (Stream<Path> modules = 
+    try (Stream<Path> modules =
         Stream.concat(Files.list(Path.of("..")), Files.list(Path.of("../packaging")))) {
       for (Path module : modules.filter(each -> Files.exists(each.resolve("pom.xml"))).toList()) {
         Path sources = module.resolve("src/main/java");

@@ -61,7 +61,7 @@ class SurroundingsIT {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void everyNativeLibraryLoadsThoughTheTemporaryDirectoryIsNoexec() throws Exception {
     assumeTrue(
         sh("mkdir tmp; unshare -m mount -t tmpfs none tmp || echo no").isEmpty(),

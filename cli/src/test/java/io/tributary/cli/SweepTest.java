@@ -335,7 +335,7 @@ class SweepTest {
 
   @ParameterizedTest
   @MethodSource(Patients.OF_HEARTS)
-  @Tag("release")
+  @Tag("heavy")
   void flambysRowIsMetOnlyOnItsOwnPatients(Patients patients) throws IOException {
     boolean real = patients == Patients.REAL;
     Ran ran = reproduceHeart(patients, real ? "" : " --seeds 1");

@@ -188,7 +188,7 @@ class TableDraftTest {
 
   @Test
   @Tag("slow")
-  @Tag("release")
+  @Tag("heavy")
   void thousandsOfColumnsAreDraftedTrainedAndAnsweredWithoutFormulas(@TempDir Path run)
       throws IOException {
     Random random = new Random(1);

@@ -428,7 +428,7 @@ class TablesTest extends ExampleFederation {
 
   @ParameterizedTest
   @MethodSource(Patients.OF_HEARTS)
-  @Tag("release")
+  @Tag("heavy")
   void fourHospitalsTogetherAreAsGoodAsAllRowsInOnePlace(Patients patients) throws Exception {
     copy("hearts");
     patients.hearts(directory.resolve("data"));

@@ -26,7 +26,7 @@ class TextTasksOracleIT {
   @TempDir Path directory;
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void scoresOverSitesAreThoseOfThePooledValidationSets() throws Exception {
     assumeTrue(
         PYTHON != null,

@@ -131,19 +131,19 @@ class TrainersIT {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void aSiteWithNumPyAndOneWithDl4jLearnTogether() throws Exception {
     learnTogether(process(python("numpy"), "numpy_mlp.py"), "numpy_mlp");
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void aSiteWithPyTorchAndOneWithDl4jLearnTogether() throws Exception {
     learnTogether(process(python("numpy, torch"), "pytorch_mlp.py"), "pytorch_mlp");
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void shakespeareWithHalfOfTheSitesOnPyTorchEndsWithinOnePercent() throws Exception {
     JobSpec job = JobSpec.read(EXAMPLES.resolve("jobs/shakespeare.yaml"));
     endsWithinOnePercent(
@@ -152,7 +152,7 @@ class TrainersIT {
   }
 
   /** {@code -Dtributary.rounds=10} runs the job as it is shipped. */
-  @Tag("repeats")
+  @Tag("heavy")
   @Test
   void soItDoesWithAllSitesAndWholeEpochs() throws Exception {
     JobSpec job = JobSpec.read(EXAMPLES.resolve("jobs/shakespeare.yaml"));
@@ -204,7 +204,7 @@ class TrainersIT {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void graphsOfDl4jAndSameDiffLearnAtBothSites() throws Exception {
     // The same job by graphs that name their tensors otherwise: describe says what the job needs.
     for (String kind : List.of("computation-graph", "samediff")) {

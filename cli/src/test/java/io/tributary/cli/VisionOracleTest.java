@@ -85,7 +85,7 @@ class VisionOracleTest {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void bothBackEndsAndPyTorchAgreeWithTransformers() throws Exception {
     for (Engine engine : Engine.values()) {
       for (String tiny : List.of(ImageSites.VIT, ImageSites.DINOV2)) {
@@ -98,7 +98,7 @@ class VisionOracleTest {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void soTheyDoWithRealWeights() throws Exception {
     add("facebook/dinov2-small", "lora", CLASSES, Engine.CPU, true);
     add("facebook/dinov2-small", "lora", CLASSES, Engine.ND4J, false);

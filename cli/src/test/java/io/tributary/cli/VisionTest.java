@@ -186,7 +186,7 @@ class VisionTest {
 
   @Test
   @Tag("slow")
-  @Tag("release")
+  @Tag("heavy")
   void aRunGivesTheSameBitsWithOtherWorkersAndAugmentationChangesThem() throws IOException {
     threeSites();
     String simulate = "simulate --job ~job.yaml --data ~sites --out ";
@@ -207,7 +207,7 @@ class VisionTest {
   @ParameterizedTest
   @ValueSource(strings = {"head-only", "lora"})
   @Tag("slow")
-  @Tag("release")
+  @Tag("heavy")
   void dpSgdWithSecureAggregationLearns(String tuning) throws IOException {
     threeSites();
     job(

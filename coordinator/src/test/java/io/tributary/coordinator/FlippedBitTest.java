@@ -59,7 +59,7 @@ class FlippedBitTest {
   }
 
   @Test
-  @Tag("repeats")
+  @Tag("heavy")
   void losesNothingInSilenceWhereverItIs() throws IOException {
     assertThat(FLIPS / left.size()).as("flips in each file").isGreaterThanOrEqualTo(20);
     flip(FAST_FLIPS, FLIPS);

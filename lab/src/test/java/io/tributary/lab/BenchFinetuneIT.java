@@ -35,7 +35,7 @@ class BenchFinetuneIT {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void bothSidesLearnTheSameFromTheSameBatches() throws Exception {
     String python = System.getenv("TRIBUTARY_TEST_TRANSFORMERS");
     assumeTrue(

@@ -118,7 +118,7 @@ class DistributionIT {
 
   @Test
   @Timeout(1200)
-  @Tag("packages")
+  @Tag("heavy")
   void bothArchivesTrainOnASecondMachineBehindAProxy(@TempDir Path out) throws Exception {
     org.junit.jupiter.api.Assumptions.assumeTrue(
         run(

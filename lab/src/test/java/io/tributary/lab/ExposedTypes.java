@@ -27,7 +27,8 @@ final class ExposedTypes {
   /**
    * A line for each signature and each internal type in it.
    *
-   * @param api the names of the classes that are not internal, as in {@code packaging/bom/public-classes}
+   * @param api the names of the classes that are not internal, as in {@code
+   *     packaging/bom/public-classes}
    */
   static SortedSet<String> in(JavaClasses classes, List<String> api) {
     ExposedTypes types =

@@ -42,7 +42,7 @@ class InstallationIT {
   }
 
   @Test
-  @Tag("packages")
+  @Tag("heavy")
   void theArchiveRunsTheDemo() throws Exception {
     sh(
         """
@@ -54,7 +54,7 @@ class InstallationIT {
   }
 
   @Test
-  @Tag("packages")
+  @Tag("heavy")
   void theWheelRunsTheDemoAndLeavesNothingBehind() throws Exception {
     sh("cp \"$wheel\" .; pip install --no-index *.whl; rm *.whl; touch installed");
     sh("env/bin/tributary prepare; find cache -name '*.jsa' | grep .");
@@ -65,7 +65,7 @@ class InstallationIT {
   }
 
   @Test
-  @Tag("packages")
+  @Tag("heavy")
   void whatPipBuildsFromGitRunsTheDemo() throws Exception {
     assumeTrue(Files.exists(ROOT.resolve(".git")), "needs a clone");
     sh("pip install --no-index \"git+" + ROOT.toUri() + "\"");
@@ -116,7 +116,7 @@ class InstallationIT {
   }
 
   @Test
-  @Tag("packages")
+  @Tag("heavy")
   void theSdistHoldsTheSourcesAndAsksForAJdk() throws Exception {
     assumeTrue(Files.exists(ROOT.resolve(".git")), "needs a clone");
     assertThat(

@@ -277,7 +277,9 @@ class ModuleRulesTest {
             .toList();
     Set<String> exposed = ExposedTypes.in(classes, api);
     Files.readAllLines(Path.of("../packaging/bom/exposed-before-checks")).forEach(exposed::remove);
-    assertThat(exposed).as("hide the member, or add the type to packaging/bom/public-classes").isEmpty();
+    assertThat(exposed)
+        .as("hide the member, or add the type to packaging/bom/public-classes")
+        .isEmpty();
   }
 
   @Test

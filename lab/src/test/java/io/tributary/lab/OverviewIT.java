@@ -35,7 +35,7 @@ class OverviewIT {
   @TempDir Path directory;
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void studiesAreStartedFoundAndComparedBehindAProxyWithAPassword() throws Exception {
     try (Browser browser = new Browser();
         CoordinatorServer coordinator = coordinator();

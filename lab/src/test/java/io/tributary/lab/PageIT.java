@@ -59,7 +59,7 @@ class PageIT {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void aFederationIsWatchedAndSteeredThroughKills() throws Exception {
     try (Browser browser = new Browser();
         LocalFederation federation = federation(directory, 40, 20_000)) {

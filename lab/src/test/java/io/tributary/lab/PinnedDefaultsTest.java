@@ -54,7 +54,9 @@ class PinnedDefaultsTest {
         StatedJob.parse(TABLE.getBytes(StandardCharsets.UTF_8), "the job")
             .defaultsVersion()
             .orElseThrow();
-    assertThat(Path.of("../packaging/bom/pom.xml")).content().contains("<version>" + version + "</version>");
+    assertThat(Path.of("../packaging/bom/pom.xml"))
+        .content()
+        .contains("<version>" + version + "</version>");
     assertThat(JobSpec.fromYaml(TABLE + "defaults: " + version)).isEqualTo(JobSpec.fromYaml(TABLE));
   }
 

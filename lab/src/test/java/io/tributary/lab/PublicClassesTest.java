@@ -71,7 +71,8 @@ class PublicClassesTest {
   @Test
   void publicPackagesHaveNoOtherPublicClass() throws IOException {
     assertThat(missingFrom(lines("public-classes")))
-        .as("hide the class, move it below internal, or promise it for ever in packaging/bom/public-classes")
+        .as(
+            "hide the class, move it below internal, or promise it for ever in packaging/bom/public-classes")
         .isEmpty();
   }
 

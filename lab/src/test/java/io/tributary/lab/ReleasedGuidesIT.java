@@ -40,7 +40,7 @@ class ReleasedGuidesIT {
 
   @ParameterizedTest
   @MethodSource("older")
-  @Tag("packages")
+  @Tag("heavy")
   void soDoThoseOfOlderReleases(Release release) throws Exception {
     // Since 0.3.0 a table's draft is solved, so it has no updates to describe. The upgrade guide
     // says how to train it.

@@ -47,7 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("slow")
 @Timeout(600)
-@Tag("release")
+@Tag("heavy")
 class StudyLeadIT {
   @TempDir Path directory;
   private final List<Process> processes = new ArrayList<>();

@@ -114,7 +114,7 @@ class SwarmIT {
    * and optimizers do not know each other, so each run tries one of both.
    */
   @TestFactory
-  @Tag("release")
+  @Tag("heavy")
   Stream<DynamicTest> everyRuleAndEveryOptimizerCommitsARound() {
     List<String> rules = AggregationRules.names();
     List<String> optimizers = ServerRules.names();

@@ -54,7 +54,7 @@ class UpgradeIT {
   /** It has neither stewards nor tables. */
   @ParameterizedTest
   @MethodSource("first")
-  @Tag("packages")
+  @Tag("heavy")
   void soDoesTheFirstRelease(Release release) throws Exception {
     succeeds("mixed", release, directory);
   }
@@ -67,7 +67,7 @@ class UpgradeIT {
 
   @ParameterizedTest
   @MethodSource("between")
-  @Tag("packages")
+  @Tag("heavy")
   void soDoTheReleasesBetweenTheFirstAndTheLatest(Release release) throws Exception {
     succeeds("mixed", release, Files.createDirectory(directory.resolve("mixed")));
     succeeds("steward", release, Files.createDirectory(directory.resolve("steward")));
@@ -80,7 +80,7 @@ class UpgradeIT {
 
   @ParameterizedTest
   @MethodSource("earlierReleasesThatFineTune")
-  @Tag("packages")
+  @Tag("heavy")
   void soDoesAFineTuningJobWithEarlierReleases(Release release) throws Exception {
     anUnchangedFineTuningJobRunsAtAnOlderSiteAndKeepsItsSimulation(release);
   }

@@ -12,9 +12,7 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.platform.engine.TestExecutionResult;
-import org.junit.platform.engine.TestSource;
 import org.junit.platform.engine.support.descriptor.ClassSource;
-import org.junit.platform.engine.support.descriptor.MethodSource;
 import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
 
@@ -90,18 +88,9 @@ public final class OutcomeLog implements TestExecutionListener {
     }
   }
 
-  /** {@code Class#method}, or {@code Class} for all of its tests. */
   private static String name(TestIdentifier test) {
-    TestSource source = test.getSource().orElse(null);
-    if (source instanceof MethodSource method) {
-      return withoutPackage(method.getClassName()) + "#" + method.getMethodName();
-    }
-    return source instanceof ClassSource type
-        ? withoutPackage(type.getClassName())
-        : test.getUniqueId().replaceAll("\\s+", " ");
-  }
-
-  private static String withoutPackage(String className) {
-    return className.substring(className.lastIndexOf('.') + 1);
+    return test.getSource()
+        .flatMap(TestNames::of)
+        .orElseGet(() -> test.getUniqueId().replaceAll("\\s+", " "));
   }
 }

@@ -15,7 +15,7 @@ class PlantedStrays {
   void unknownTag() {}
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void notSlow() {}
 
   @Example

@@ -59,7 +59,7 @@ class TableTutorialsIT {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void theExperimentComparesFourSettingsOverTwoSeeds() throws Exception {
     assertThat(new Tutorial("simulate-an-experiment").run(directory))
         .contains("completed after 5 rounds", "partition=dirichlet:0.3 aggregation.rule=median");
@@ -72,7 +72,7 @@ class TableTutorialsIT {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void theGuideToOwnNetworksTrainsAtSitesAndInASimulation() throws Exception {
     Path python =
         Path.of(System.getenv().getOrDefault("TRIBUTARY_TEST_PYTHON", "/usr/bin/python3"));

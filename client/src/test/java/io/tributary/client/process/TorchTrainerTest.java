@@ -223,7 +223,7 @@ class TorchTrainerTest {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void gradientsOfEachPresetWithEachTuningAreThoseOfTheReference() {
     requireSameGradients(job("model: {preset: cnn}", PICTURES, GRADIENT));
     for (String preset : List.of("shakespeare-tiny", "llama-tiny", "bert-minilm")) {
@@ -231,7 +231,7 @@ class TorchTrainerTest {
     }
   }
 
-  @Tag("repeats")
+  @Tag("heavy")
   @ParameterizedTest
   @CsvSource({"shakespeare-tiny", "gpt-small", "llama-tiny", "bert-minilm"})
   void soTheyAreAtThePresetsOwnSize(String preset) {
@@ -310,7 +310,7 @@ class TorchTrainerTest {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void aProcessThatIsKilledCostsNoTaskAndProgressNeverFalls() {
     JobSpec job = job("model: {SMALL}", "local: {learning-rate: 0.01, batch-size: 1, steps: 300}");
     LocalUpdate undisturbed = train(torch(job), job);
@@ -346,7 +346,7 @@ class TorchTrainerTest {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void bf16AndCompiledCodeStayNearTheReference() {
     for (JobSpec job :
         List.of(
@@ -371,7 +371,7 @@ class TorchTrainerTest {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void float16InChunksStaysNearTheReferenceAndAnOverflowCostsNoStep() throws IOException {
     String python = System.getenv("TRIBUTARY_TEST_TRANSFORMERS");
     assumeTrue(

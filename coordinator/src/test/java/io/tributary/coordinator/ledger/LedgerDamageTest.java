@@ -68,7 +68,7 @@ class LedgerDamageTest {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void isNeverReadAsIfNothingHadHappenedWhenABitFlips() throws IOException {
     int told = 0;
     for (int seed = 0; seed < TRIES; seed++) {

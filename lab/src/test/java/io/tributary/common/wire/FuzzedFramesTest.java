@@ -22,7 +22,7 @@ class FuzzedFramesTest {
 
   @Test
   @Tag("slow")
-  @Tag("repeats")
+  @Tag("heavy")
   void norDoAMillion() {
     decode(1_000_000);
   }

@@ -147,7 +147,7 @@ class MutationTest {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void defectsOfMaskedSumsAreFound(@TempDir Path scratch) throws Exception {
     assertChangeBreaks(
         Promise.ONE_SET, scratch, "privacy/SiteMasks", ">= next.round", "> next.round");

@@ -52,7 +52,7 @@ class SimulationTest {
 
   @Test
   @Tag("slow")
-  @Tag("repeats")
+  @Tag("heavy")
   void everyPromiseIsKeptInTenTimesAsMany() throws InterruptedException {
     play(SCHEDULES + 1, 10 * SCHEDULES);
   }
@@ -65,7 +65,7 @@ class SimulationTest {
 
   @Test
   @Tag("slow")
-  @Tag("repeats")
+  @Tag("heavy")
   void everyPromiseIsKeptWithMasksInTenTimesAsMany() throws InterruptedException {
     play(-10 * SCHEDULES / 16, -1);
   }

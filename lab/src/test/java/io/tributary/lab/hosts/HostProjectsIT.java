@@ -133,7 +133,7 @@ class HostProjectsIT {
   }
 
   @ParameterizedTest
-  @Tag("packages")
+  @Tag("heavy")
   @ValueSource(strings = {"3.5.0", "4.1.0", "4.2.0"})
   void allRunInSpringBootAndLeaveItAlone(String version) throws Exception {
     String project = "boot-" + version;
@@ -165,7 +165,7 @@ class HostProjectsIT {
   }
 
   @Test
-  @Tag("packages")
+  @Tag("heavy")
   void allRunInAProjectThatDeclaresDl4jFirst() throws Exception {
     addHost("dl4j", "iris");
     String version = "<version>1.0.0-M2.1</version>";
@@ -181,7 +181,7 @@ class HostProjectsIT {
   }
 
   @Test
-  @Tag("packages")
+  @Tag("heavy")
   void gradleGivesTheLibrariesThatMavenGives() throws Exception {
     addHost("gradle", "iris");
     machine.write(
@@ -200,7 +200,7 @@ class HostProjectsIT {
   }
 
   @Test
-  @Tag("packages")
+  @Tag("heavy")
   void aProjectGetsTheNativesThatItNamesWhateverMachineBuildsIt() throws Exception {
     String arm =
         dependencies(block("java-builds", "xml", "tributary-natives"))
@@ -224,7 +224,7 @@ class HostProjectsIT {
   }
 
   @Test
-  @Tag("packages")
+  @Tag("heavy")
   void oneErrorAtTheStartNamesAllLibrariesThatAreTooOld() throws Exception {
     addHost("old", "patients");
     build(

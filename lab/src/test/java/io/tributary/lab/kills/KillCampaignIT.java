@@ -78,7 +78,7 @@ class KillCampaignIT {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void processesKilledInTheMiddleOfARoundPublishTheSameBits() throws Exception {
     int rounds = 6;
     String calm = KillCampaign.calmDigest(rounds, KillCampaign.WIDTH);
@@ -157,7 +157,7 @@ class KillCampaignIT {
   @Test
   @Tag("sized")
   @Timeout(value = 2, unit = TimeUnit.HOURS)
-  @Tag("release")
+  @Tag("heavy")
   void manyKillsAtAnyInstantLoseNothingAndCountNothingTwice() throws Exception {
     long seed = Long.getLong("tributary.kills.seed", 1);
     int wanted = Integer.getInteger("tributary.kills", 200);
@@ -212,7 +212,7 @@ class KillCampaignIT {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void anAbortedAttemptKeepsItsUpdatesAcrossAKill() throws Exception {
     String calm = KillCampaign.calmDigest(ROUNDS, KillCampaign.WIDTH);
     // Long enough for sites to come back after the coordinator's restart, or after another.

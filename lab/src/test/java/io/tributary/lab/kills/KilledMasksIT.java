@@ -31,7 +31,7 @@ class KilledMasksIT {
 
   /** Its three members must all answer, so no kill of one goes unnoticed. */
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void maskedRoundsSurviveKillsAtEveryMomentAndAtAnyInstant() throws Exception {
     int kills = Integer.getInteger("tributary.kills", 200);
     Random random = new Random(Long.getLong("tributary.kills.seed", 1));

@@ -83,14 +83,14 @@ class KilledStateIT {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void anAlgorithmWithStateEndsWithTheSameBitsAtEverySite() throws Exception {
     String lines = "algorithm: {name: scaffold, sites: 3};update: {encoding: int8}";
     endsWithTheSameBitsAtEverySite(jobWith(2 * killsOfEachAlgorithm() + 2, "", lines));
   }
 
   @ParameterizedTest
-  @Tag("release")
+  @Tag("heavy")
   @CsvSource(
       delimiter = '|',
       value = {
@@ -104,7 +104,7 @@ class KilledStateIT {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void aJobWithABaseModelEndsWithTheSameBitsAndAWholeModelAtEverySite() throws Exception {
     TransformerConfig tiny = new TransformerConfig(256, 64, 2, 2, 128, 32);
     String unusedDigest =
@@ -164,7 +164,7 @@ class KilledStateIT {
 
   /** Who is late depends on the clock, so there is no undisturbed model to compare with. */
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void lateUpdatesAreCountedOnceWhoeverIsKilled() throws Exception {
     JobSpec plain = jobWith(10_000, "", ""); // it is stopped long before
     JobSpec job =

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Bad links and jumping clocks between real processes: the model comes out the same. */
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 @Tag("slow")
-@Tag("release")
+@Tag("heavy")
 class LinkFaultIT {
   private static final int ROUNDS = 2;
 

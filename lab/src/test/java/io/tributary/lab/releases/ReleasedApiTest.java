@@ -35,7 +35,9 @@ class ReleasedApiTest {
   @ParameterizedTest
   @MethodSource(RELEASES)
   void theBaselineIsOfTheReleasesCommit(JavaBaseline release) throws IOException {
-    assertThat(release.file("api.jar")).as("run packaging/bom/baseline/record %s", release.commit()).exists();
+    assertThat(release.file("api.jar"))
+        .as("run packaging/bom/baseline/record %s", release.commit())
+        .exists();
     try (ZipFile jar = new ZipFile(release.file("api.jar").toFile())) {
       assertThat(jar.getInputStream(jar.getEntry("COMMIT")))
           .asString(UTF_8)

@@ -46,7 +46,7 @@ class SparkFineTuningIT {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void anExecutorGetsTheBaseAndGivesTheSameModel() throws Exception {
     Files.createDirectory(directory.resolve("sites"));
     for (String site : List.of("north", "south")) {
@@ -80,7 +80,7 @@ class SparkFineTuningIT {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void anExecutorGetsTheImagesToo() throws Exception {
     for (String site : List.of("north", "south")) {
       Path from = Path.of("../../examples/pictures", site).toAbsolutePath();

@@ -123,7 +123,7 @@ class SparkIT {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void noClusterAndNoFaultChangesABit() throws Exception {
     Files.writeString(
         directory.resolve("job.yaml"),

@@ -94,7 +94,7 @@ class EpsilonAuditTest {
 
   @Test
   @Tag("slow")
-  @Tag("release")
+  @Tag("heavy")
   void batchesFromThePublicSeedAreCaughtAndSecretOnesAreNot() {
     EpsilonAudit.Steps seeded =
         defective(1, (job, step) -> IntStream.of(EpsilonAudit.batchBySeed(job, step)));

@@ -52,7 +52,7 @@ class ApprovedFilesTest extends Consortium {
 
   @ParameterizedTest
   @ValueSource(strings = {"privacy: {masked: true}", "round: {quorum: 3, deadline-millis: 600000}"})
-  @Tag("release")
+  @Tag("heavy")
   void anApprovalCoversTheCohortThatTheFileLeftOpen(String keys) throws IOException {
     approve(file("job", MODEL, keys), true);
     begin(keys);
@@ -134,7 +134,7 @@ class ApprovedFilesTest extends Consortium {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  @Tag("release")
+  @Tag("heavy")
   void aContinuedClassifierTakesTheMergedBaseThatAPolicyHasPinned(boolean byModel)
       throws IOException {
     policyOfD = SitePolicy.DEFAULT;

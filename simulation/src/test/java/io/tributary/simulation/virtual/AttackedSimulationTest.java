@@ -93,7 +93,7 @@ class AttackedSimulationTest {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void oneLyingSiteOfFiveRuinsTheMeanButNeitherTheMedianNorMultiKrum() throws IOException {
     assertThat(lossUnderAttackByCleanLoss(AggregationRules.UNBOUNDED)).isGreaterThan(1.2);
     assertThat(lossUnderAttackByCleanLoss(new AggregationRules(new CoordinateMedian())))

@@ -113,7 +113,7 @@ class BalancedRoundsTest extends Consortium {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void anOlderSiteTellsItsBoundOfRoundsOnlyByItsReason() throws IOException {
     passes =
         (site, message) -> {

@@ -59,7 +59,7 @@ class NeededSitesTest extends Consortium {
 
   @ParameterizedTest
   @CsvSource({"xy, ''", "xz, 'round: {quorum: 2}'", "xz, 'round: {start-wait-millis: 600000}'"})
-  @Tag("release")
+  @Tag("heavy")
   void noJobWaitsLongThatHasAllItsClassesOrStatesAQuorumOrAWait(String ofD, String keys)
       throws IOException {
     labels.put("d", ofD.repeat(10));
@@ -101,7 +101,7 @@ class NeededSitesTest extends Consortium {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void aPrivateJobWaitsForAnAbsentSiteOnceItsNoisyCountsLackAClass() throws IOException {
     policyOfD = SitePolicy.DEFAULT;
     deployed = true;
@@ -124,7 +124,7 @@ class NeededSitesTest extends Consortium {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void aSiteThatIsLateForTheMasksIsToldSo() throws IOException {
     begin("privacy: {masked: true}");
     time.advance(5_000);

@@ -145,7 +145,7 @@ class NeighbouringDataTest extends Consortium {
   /** The other test has their readers and their exchanges. */
   @ParameterizedTest
   @EnumSource(names = {"LABELS", "TAGS", "NUMBER", "IMAGE_HEAD"})
-  @Tag("repeats")
+  @Tag("heavy")
   void oneRecordChangesNothingThatTheOtherHeadsSendWithoutNoise(Kind kind) throws IOException {
     oneRecordChangesNothingThatLeavesWithoutNoise(kind);
   }

@@ -67,7 +67,7 @@ class NextMonthTest extends Consortium {
 
   /** A quarter of the texts do not show their class. */
   @ParameterizedTest
-  @Tag("repeats")
+  @Tag("heavy")
   @ValueSource(strings = {"older clone", "safetensors", "other adapters"})
   void classesAreAlsoKeptInTheRarerWaysToContinue(String way) throws IOException {
     anAbsentClassIsKeptAndANewOneLearnedInAnyOrder(way);
@@ -158,7 +158,7 @@ class NextMonthTest extends Consortium {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void aJobSaysWhichClassesItDropsOrMayForget() throws IOException {
     firstMonth("");
     begin("fewer", CONTINUED, "x, y", "sites: [a, b]");
@@ -203,7 +203,7 @@ class NextMonthTest extends Consortium {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void aMaskedRepeatNeverReachesTheStewardButAnotherSeedContinuesTheModel() throws IOException {
     firstMonth("privacy: {masked: true}");
     begin("again", "from: tiny", "x, y, z", "privacy: {masked: true}");
@@ -246,7 +246,7 @@ class NextMonthTest extends Consortium {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void adaptersTrainWithoutAnAbsentLabel() throws IOException {
     firstMonth("objective: multi-label");
     List<Stage> stages = new ArrayList<>();
@@ -262,7 +262,7 @@ class NextMonthTest extends Consortium {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void aPrivateMonthTrainsAdaptersUnderOffsetsThatNeverReachTheModel() throws IOException {
     firstMonth("");
     begin(
@@ -286,7 +286,7 @@ class NextMonthTest extends Consortium {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void aPrivateHeadForLabelsAnswersBelowOneHalf() throws IOException {
     firstMonth("objective: multi-label, privacy: {protect: record, epsilon: 8, delta: 0.00001}");
     assertThat(

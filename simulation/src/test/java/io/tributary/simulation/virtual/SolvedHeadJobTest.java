@@ -153,7 +153,7 @@ class SolvedHeadJobTest extends VirtualFederation {
   }
 
   @Test
-  @Tag("repeats")
+  @Tag("heavy")
   void restartsWithinASolveAndAtItsEndsChangeNoBit() throws IOException {
     JobSpec job = job(LORA, false);
     assertThat(play(Kinds.with(job, "name", "calm"), 4)).startsWith("COMPLETED");
@@ -460,7 +460,7 @@ class SolvedHeadJobTest extends VirtualFederation {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void theExchangesOfALargeHeadAreTheSameUnderMasksAndAfterARestart() throws IOException {
     withholdLosses();
     UnequalReviews.writeEncoder(directory, 256);

@@ -52,7 +52,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @Timeout(300)
 @Tag("slow")
-@Tag("release")
+@Tag("heavy")
 class LlamaCppTest {
   private static final int BYTES = 64;
 

@@ -78,7 +78,7 @@ class AdapterBaseTest {
   @Test
   @Tag("slow")
   @Timeout(300)
-  @Tag("release")
+  @Tag("heavy")
   void aJobStartsWithTheLogitsOfPeft() throws Exception {
     String python = System.getenv("TRIBUTARY_TEST_TRANSFORMERS");
     assumeTrue(python != null, "TRIBUTARY_TEST_TRANSFORMERS names no Python with PEFT");

@@ -40,7 +40,7 @@ class TransformersOracleTest {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void otherRealWeightsAnswerAndLearnAsInTransformers() throws Exception {
     add(
         "lora",
@@ -60,7 +60,7 @@ class TransformersOracleTest {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void soDoTheLargerRealEncoders() throws Exception {
     add("lora", "", "dslim/bert-base-NER");
     add("lora", CLASSES, "FacebookAI/xlm-roberta-base");
@@ -69,7 +69,7 @@ class TransformersOracleTest {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void soDoesRealModernBertOnBothBackEnds() throws Exception {
     add("lora", CLASSES, "answerdotai/ModernBERT-base");
     backend = BackendKind.ND4J;
@@ -78,7 +78,7 @@ class TransformersOracleTest {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void soDoesGraniteWhoseNewHeadHasSilu() throws Exception {
     add("lora", CLASSES, "ibm-granite/granite-embedding-small-english-r2");
     backend = BackendKind.ND4J;
@@ -111,7 +111,7 @@ class TransformersOracleTest {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void soDoLlamasRelativesAlsoBeyondTheirWindows() throws Exception {
     python("random_checkpoints.py", List.of(directory));
     add("lora", "", "gemma3-v4", "mistral-v4");
@@ -127,7 +127,7 @@ class TransformersOracleTest {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void theCardsCodePutsThePrefixIntoEachWindow() throws Exception {
     python("random_checkpoints.py", List.of(directory));
     prefix = "a \"query\": ";

@@ -98,7 +98,7 @@ class TorchSaveOracleTest {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void checkpointsAndAdaptersAnswerAsInTransformersOnBothEngines()
       throws IOException, InterruptedException {
     String python = System.getenv("TRIBUTARY_TEST_TRANSFORMERS");

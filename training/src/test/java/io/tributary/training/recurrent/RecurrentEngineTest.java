@@ -82,7 +82,7 @@ class RecurrentEngineTest {
   @ParameterizedTest
   @EnumSource(Cell.class)
   @Tag("slow")
-  @Tag("release")
+  @Tag("heavy")
   void gradientAgreesWithFiniteDifferencesOfTheOracle(Cell cell) {
     RecurrentConfig config = config(cell);
     float[] weights = weights(config, 3);

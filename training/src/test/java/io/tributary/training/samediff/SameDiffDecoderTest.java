@@ -61,7 +61,7 @@ class SameDiffDecoderTest {
   @ParameterizedTest(name = "{0}")
   @MethodSource("everyKind")
   @Tag("slow")
-  @Tag("release")
+  @Tag("heavy")
   void cachedLogitsAndGreedyTokensAreTheUncachedOnes(String name, TransformerConfig config) {
     agree(config, 3, 20);
   }

@@ -41,7 +41,7 @@ class TransformerGradientsTest {
 
   @ParameterizedTest
   @MethodSource("variants")
-  @Tag("release")
+  @Tag("heavy")
   void answersAndEveryTensorsGradientAgreeWithTheOracle(String variant) {
     TransformerConfig config = VARIANTS.get(variant);
     NaiveTransformer oracle = new NaiveTransformer(config);

@@ -195,7 +195,7 @@ class TorchEngineTest {
     "distilbert, freeze-a: true, number by mean",
     "distilbert, kind: full, class by first"
   })
-  @Tag("release")
+  @Tag("heavy")
   void anotherArchitectureIsExportedWithTheLossAndGradientThatItHasHere(
       String type, String tuning, String task, @TempDir Path out) throws IOException {
     TransformerConfig config = model(type, tuning, task);
@@ -376,7 +376,7 @@ class TorchEngineTest {
     "another_error_is_not_tried_again, gemma2",
     "the_trial_has_the_whole_context_and_turns_checkpointing_on_before_it_fails, gemma2"
   })
-  @Tag("release")
+  @Tag("heavy")
   void theProcessPassesItsMemoryCheck(String check, String type) throws IOException {
     assertOracleAgrees(check, directory.resolve(type));
   }
@@ -431,7 +431,7 @@ class TorchEngineTest {
   }
 
   @Test
-  @Tag("release")
+  @Tag("heavy")
   void aRecordsGradientHasTheSameBitsAfterOtherRecordsErrorsAndAKill() {
     TransformerConfig config = model("gemma2", "kind: lora", "text");
     float[] weights = TinyCheckpoints.shaken(config.layout(), 5);
