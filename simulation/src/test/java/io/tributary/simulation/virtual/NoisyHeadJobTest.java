@@ -1,6 +1,7 @@
 package io.tributary.simulation.virtual;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import com.google.protobuf.ByteString;
@@ -8,6 +9,7 @@ import io.tributary.client.PrivacyAccount;
 import io.tributary.client.SiteBudget;
 import io.tributary.client.SitePolicy;
 import io.tributary.client.internal.home.SpendFile;
+import io.tributary.client.internal.privacy.Budgets;
 import io.tributary.client.internal.privacy.NoisePlan;
 import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.train.LocalTrainer;
@@ -23,6 +25,7 @@ import io.tributary.common.history.Origin;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.older.KnownFallbacks;
 import io.tributary.common.older.StatedTimes;
+import io.tributary.common.privacy.Accountant;
 import io.tributary.common.program.NoisyHeadProgram;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.Sha256;
@@ -39,6 +42,7 @@ import io.tributary.training.TrainingEngine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -298,24 +302,43 @@ class NoisyHeadJobTest extends VirtualFederation {
   }
 
   @Test
-  void aRunThatSharedNoiseInDigitsGoesOnWithWholeNoiseAndCountsWithoutTrust() throws IOException {
+  void aRunThatSharedNoiseInDigitsGoesOnWithWholeNoiseAndOnlyThoseSumsCostMore()
+      throws IOException {
     trust("a", "b", "c", "d");
     submit(inFirstVersion(job("", 3, SHARED)), 4);
     assertThat(time.runUntil(() -> ledger.models(row().runId()).size() > 3)).isTrue();
     clients.remove("d").stop();
     SpendFile file = new SpendFile(directory.resolve("d"));
     Map<String, SpendFile.Plan> plans = new HashMap<>();
-    byte[] unusedSecret = file.read(line -> {}, plans::put, lost -> {});
+    List<SpendFile.Line> sent = new ArrayList<>();
+    byte[] unusedSecret = file.read(sent::add, plans::put, lost -> {});
     SpendFile.Plan plan = plans.get(row().runId());
     assertThat(plan.sums().ownSigma()).isEqualTo(8.86);
     file.keep(
         row().runId(),
         Kinds.with(plan, "sums", Kinds.with(plan.sums(), "own-sigma", 8.86 / Math.sqrt(2))));
+    // A Gaussian of sigma s costs a / 2s² at order a, and the sums in digits had half the variance.
+    int inDigits =
+        sent.stream().filter(line -> line.steps() != null).mapToInt(SpendFile.Line::steps).sum();
+    int units = plan.sums().schedule().unitsIn(plan.length());
+    double epsilon =
+        Accountant.epsilon(order -> order * (units + inDigits) / (2 * 8.86 * 8.86), 1e-5);
+    assertThat(epsilon).isBetween(3.05, 4.0);
+    SpendAccount tooSmall =
+        SpendAccount.open(
+            directory.resolve("d"),
+            Budgets.single(new SiteBudget(epsilon - 0.02, 1e-5, false)),
+            clock);
+    assertThatThrownBy(() -> tooSmall.check(row().runId(), 3, null))
+        .hasMessageStartingWith("the rest of the job does not fit");
+    SpendAccount.open(
+            directory.resolve("d"), Budgets.single(new SiteBudget(4.0, 1e-5, false)), clock)
+        .check(row().runId(), 3, null);
     start("d");
 
     assertThat(play()).startsWith("COMPLETED");
     assertThat(account("a").statement().spent()).isCloseTo(2.99756, within(1e-5));
-    assertThat(account("d").statement().spent()).isBetween(4.3, 4.44);
+    assertThat(account("d").statement().spent()).isCloseTo(epsilon, within(1e-6));
     assertThat(account("d").statement().spentWithoutTrust()).isNull();
     assertThat(privacy().statement()).startsWith("private: epsilon 4.44").doesNotContain("trust");
   }

@@ -89,6 +89,21 @@ final class RunSpending {
         && !reliesOnOthers();
   }
 
+  /**
+   * Returns the noise of the run's next exchange. If it was planned in digits, the site now adds
+   * all of it. The next higher sigma tells those lines from the ones that cost more.
+   */
+  SpendFile.Sums nextSums() {
+    SpendFile.Sums sums = Objects.requireNonNull(plan).sums();
+    double whole = Math.nextUp(sums.sigma());
+    return sharedInDigits() ? new SpendFile.Sums(sums.schedule(), whole, whole, null) : sums;
+  }
+
+  /** Whether an upload may have only a share of the noise, in digits. */
+  boolean isUnsafe(Line update) {
+    return sharedInDigits() && update.sigma() != nextSums().sigma();
+  }
+
   boolean reliesOnOthers() {
     return plan != null && plan.sums() != null && plan.sums().totalsOnly() != null;
   }

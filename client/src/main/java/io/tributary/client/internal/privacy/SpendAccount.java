@@ -294,7 +294,7 @@ public final class SpendAccount {
     requireNothingLost();
     requireSteadyClock();
     RunSpending run = runs.getOrDefault(name, new RunSpending());
-    if (!isUnderWay(run)) {
+    if (!hasItsRoom(run)) {
       Plan plan = run.plan == null ? plan(terms, "") : run.plan;
       requireRoom(run, plan, Math.min(plan.length(), Math.max(run.round, roundsBehind)));
     }
@@ -324,6 +324,11 @@ public final class SpendAccount {
         : plan;
   }
 
+  /** Release 0.3.0 reserved too little for noise that it shared in digits. */
+  private boolean hasItsRoom(RunSpending run) {
+    return isUnderWay(run) && !run.sharedInDigits();
+  }
+
   private void requireRoom(RunSpending run, Plan plan, int roundsBehind) {
     int toCome = plan.length() - roundsBehind;
     SiteBudget budget = budgets.covering(plan.datasetName());
@@ -338,7 +343,10 @@ public final class SpendAccount {
                     order))) {
       return;
     }
-    if (plan.sums() != null) { // a head that is half solved is not worth its budget
+    if (run.sharedInDigits()) {
+      throw refused(
+          "the rest of the job does not fit this site's privacy budget, which now counts the noise that 0.3.0 shared without trust: raise the budget, or stop the job");
+    } else if (plan.sums() != null) { // a head that is half solved is not worth its budget
       throw refused(
           "this site's privacy budget would be spent before the head is solved: lower the job's privacy.epsilon, or stop a job that has reserved it");
     }
@@ -415,8 +423,8 @@ public final class SpendAccount {
         known < task.publishedRounds()
             ? Math.min(held.getAsLong(), task.publishedRounds()) - known
             : 0;
-    if (!isUnderWay(
-        run)) { // With what is lacking: a job that was never taken must not leave a line.
+    if (!hasItsRoom(run)) {
+      // With what is lacking: a job that was never taken must not leave a line.
       requireRoom(run, plan, task.publishedRounds() - (int) Math.max(0, lacking));
     }
     if (!isUnderWay(run) || clock.millis() - plan.heardMillis() > DAY_MILLIS) {
@@ -506,7 +514,7 @@ public final class SpendAccount {
 
   /** The noise of an exchange of a noisy head. */
   public synchronized SpendFile.Sums sumNoise(TaskId task, JobSpec job) {
-    SpendFile.Sums sums = unanswered(task).plan.sums();
+    SpendFile.Sums sums = unanswered(task).nextSums();
     requireWithinJob(
         job,
         Line.train(task, sums.sigma(), 1, sums.schedule().unitsOf(task.round()), LogEntry.NOTHING));
@@ -587,8 +595,8 @@ public final class SpendAccount {
   public synchronized boolean isCharged(ReadyUpdate update) {
     RunSpending run = runs.get(update.task().runId());
     return run != null
-        && !run.sharedInDigits()
         && run.lastUpdate != null
+        && !run.isUnsafe(run.lastUpdate)
         && run.lastUpdate.update().equals(update.manifest().digest().hex());
   }
 

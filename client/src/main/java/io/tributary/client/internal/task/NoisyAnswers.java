@@ -80,7 +80,7 @@ final class NoisyAnswers {
     int records = Math.min(upload.maxRecords(), terms.split().training().length);
     SpendFile.Sums plan = storage.account(site).sumNoise(order.id(), job);
     int units = plan.schedule().unitsOf(order.id().round());
-    // A plan of release 0.3.0 may have a share of the noise for sums in digits.
+    // Sums in digits open more than their total, so they get the whole noise.
     double sigma =
         (upload.form() == NoisyUpload.Form.WHOLE ? plan.ownSigma() : plan.sigma())
             / Math.sqrt(units);
