@@ -4,6 +4,7 @@ import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.algorithm.Algorithm;
 import io.tributary.common.algorithm.Custom;
 import io.tributary.common.algorithm.LocalTraining;
+import io.tributary.common.algorithm.WeightedMean;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.HeadNoise;
@@ -105,7 +106,16 @@ public final class JobMethod {
             : Exchanges.areIn(job)
                 ? " with a head that is solved as on pooled data"
                 : hasHead(job) ? " with a head that is trained by local steps" : "";
-    return Optional.of(tuning + head + (job.protectsRecords() ? ", under DP-SGD" : ""));
+    String schedule =
+        hasHead(job) || job.protectsRecords()
+            ? ""
+            : BalancedRounds.areIn(job)
+                ? " in balanced rounds, in which small sites count too"
+                : " in plain rounds"
+                    + (job.aggregator() instanceof WeightedMean
+                        ? ", in which sites count by their size"
+                        : "");
+    return Optional.of(tuning + head + schedule + (job.protectsRecords() ? ", under DP-SGD" : ""));
   }
 
   /** A job without them may be older than solved tables, and needs no warning. */
