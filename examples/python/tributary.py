@@ -920,9 +920,9 @@ def _held_out(record):
 def _site_rows(record, own):
     at, sites = record["round"], _held_out(record).get("sites", [])
     return [
-        {**_scores(s), **own.get((s["site"], at), {}), "round": at, "site": s["site"], "examples": s["exampleCount"]}
+        {**_scores(s), **own.get((s["site"], at), {}), "round": at, "site": s["site"], "examples": s.get("exampleCount")}
         for s in sites
-        if "loss" in s
+        if "loss" in s or s.get("state") == "summed"  # or such a site's last row would be of the untrained model
     ]
 
 

@@ -5,6 +5,7 @@ import io.tributary.client.internal.connection.ReconnectBackoff;
 import io.tributary.client.internal.consent.JobMeter;
 import io.tributary.client.internal.consent.JobRemarks;
 import io.tributary.client.internal.consent.SiteConsent;
+import io.tributary.client.internal.consent.ToldLimits;
 import io.tributary.client.internal.datasets.SiteCatalogue;
 import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.home.WorkDirectory;
@@ -151,7 +152,11 @@ public final class ClientCore {
     this.setup = setup;
     this.catalogue =
         new SiteCatalogue(
-            datasets, home == null ? List::of : new JobRemarks(home), this::execute, ports.clock());
+            datasets,
+            new ToldLimits(datasets, home),
+            home == null ? List::of : new JobRemarks(home),
+            this::execute,
+            ports.clock());
     this.ports = ports;
     this.storage = storage;
     this.restores = new SiteRestore(setup, storage, ports.verifier(), audit);

@@ -6,7 +6,6 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.tributary.client.internal.analysis.ExactRelease;
 import io.tributary.client.internal.analysis.ReleaseGate;
 import io.tributary.client.internal.analysis.SiteAnalysis;
-import io.tributary.client.internal.consent.FileDigests;
 import io.tributary.client.internal.consent.HeadSumsReview;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.consent.TrustedSites;
@@ -32,6 +31,7 @@ import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.Statistics;
 import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.masks.Members;
+import io.tributary.common.policy.FileDigests;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.program.Trait;
 import io.tributary.common.tls.Certificates;
@@ -555,7 +555,7 @@ public record UpdateExplanation(
             .filter(name -> !PolicyChecks.lets(policy, name))
             .toList(),
         FileDigests.of(offered),
-        PolicyChecks.modelDigest(offered),
+        FileDigests.ofModel(offered),
         null,
         null,
         RoundProgram.of(job)

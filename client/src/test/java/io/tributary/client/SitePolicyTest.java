@@ -20,6 +20,7 @@ import io.tributary.client.train.TaskControl;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.policy.FileDigests;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.SiteCheck;
@@ -186,7 +187,7 @@ class SitePolicyTest {
                         + ": "
                         + value
                             .replace("JOB", Sha256.hex(job.toJson()))
-                            .replace("MODEL", PolicyChecks.modelDigest(job))),
+                            .replace("MODEL", FileDigests.ofModel(job))),
                 job);
     assertThat(with.apply(takes)).isEmpty();
     assertThat(with.apply(refuses).orElseThrow()).contains("policy." + key);

@@ -4,7 +4,6 @@ import static io.tributary.client.internal.storage.FinishedModels.JOB_FILE;
 
 import io.tributary.client.Approvals;
 import io.tributary.client.SiteConfig;
-import io.tributary.client.internal.consent.FileDigests;
 import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.log.FormerRuns;
 import io.tributary.client.internal.log.SiteLog;
@@ -15,6 +14,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.JobStudy;
 import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.policy.FileDigests;
 import io.tributary.common.receipts.CertifiedVerifier;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.receipts.LogFile;

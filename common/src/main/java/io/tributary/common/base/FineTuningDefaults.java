@@ -83,6 +83,7 @@ public final class FineTuningDefaults {
 
     /** The releases that read {@code model.from}, newest first. */
     public enum Release {
+      FAA16011(DefaultsVersion.V0_5_0),
       E80562DA(DefaultsVersion.V0_4_0),
       F0BE87FC(DefaultsVersion.V0_3_0),
       D3DFAFFE(DefaultsVersion.V0_2_0),

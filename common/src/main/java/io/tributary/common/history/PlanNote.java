@@ -132,7 +132,7 @@ public record PlanNote(
               "To hide small groups (policy.least-cell), sites merge rare values with commoner ones, and leave small classes out. That changes most in %s, at %s. From three sites on, `privacy: {masked: true, least-cell: 10}` merges only what is rare in all."
                   .formatted(listed(keys), who);
           case POOLED_CELLS ->
-              "The job uses secure aggregation and applies the least cell to the totals, because there are few rows of a class at %s. So it has no scores by site."
+              "The job uses secure aggregation and applies the least cell to the totals, because there are few rows of a class at %s. So real sites have scores of their own only if they are large, and at least three others are small."
                   .formatted(who);
           case VALUES_ADDED ->
               "The job takes further common values of %s from %s.".formatted(listed(keys), who);

@@ -12,7 +12,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.PrivateScore;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.model.BaseModel;
-import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -44,6 +44,22 @@ public final class EarlierDefaults {
             .toList(),
         stated.openKeys(),
         Optional.of(stated));
+  }
+
+  /** Returns a fine-tuning job's choices that are newer than what a release made of its file. */
+  public static List<JobSpec> newerThan(Release release, Submission job) {
+    List<JobSpec> choices = job.choices();
+    return job.stated()
+        .filter(stated -> stated.pretrained() != null)
+        .flatMap(stated -> without(forPolicies(release), stated, job.job()))
+        .map(
+            own ->
+                choices.stream()
+                    .map(StatedTimes::unmarked)
+                    .toList()
+                    .indexOf(StatedTimes.unmarked(own)))
+        .map(index -> choices.subList(0, Math.max(0, index)))
+        .orElse(List.of());
   }
 
   /** Returns what a job's file gives with these keys; empty if it cannot. */
@@ -194,7 +210,7 @@ public final class EarlierDefaults {
    * every fallback must still fit the job's initial weights.
    */
   private static Set<NewDefault> forPolicies(Release release) {
-    Set<NewDefault> leftOut = EnumSet.copyOf(release.laterDefaults());
+    Set<NewDefault> leftOut = new HashSet<>(release.laterDefaults());
     leftOut.remove(NewDefault.SETTINGS_OF_INITIAL_WEIGHTS);
     return leftOut;
   }

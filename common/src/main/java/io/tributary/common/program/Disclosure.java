@@ -21,7 +21,7 @@ public enum Disclosure {
   NOISY_HEAD_SUMS(
       "Solving a last layer under differential privacy sends sums with noise: the counts of the classes, the mean and spread of the records' vectors, gradients and errors."),
   POOLED_COUNTS(
-      "With privacy.least-cell, the persons of each class and value, and the validation scores, leave only in masked sums. A site tells the size of its validation set, and for a numeric label its first loss."),
+      "With privacy.least-cell, the persons of each class and value, and the validation scores, leave only in masked sums. A site tells the size of its validation set, and for a numeric label its first loss. A site without a steward also tells its own scores, if it would take the same job without secure aggregation."),
   ANALYSIS_SUMS("An analysis sends exact counts and sums, and boosted trees send histograms."),
   STATISTICS(
       "A statistics job sends each column's exact counts, histogram and sums, without noise or secure aggregation."),
@@ -47,7 +47,8 @@ public enum Disclosure {
   NAMES("With policy.list-names, a site lists the names of its data sets and columns."),
   PROGRESS(
       "While it works, a site reports its progress in records or steps. It also sends its release, its home's random id, and under secure aggregation its public key and its part in opening each sum."),
-  REMARKS("A site reports its steward's decisions with their reasons."),
+  REMARKS(
+      "A site reports its steward's decisions with their reasons. So that a job can be planned while it is away, it also tells its limits of rounds and bytes, the digests that it has pinned or approved, and whether it gives exact sums of a table."),
   SEED("A site reports whether it has overridden the seed of its own trainer.");
 
   private final String text;

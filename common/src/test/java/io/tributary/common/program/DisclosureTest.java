@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.tributary.common.wire.v1.Catalogue;
 import io.tributary.common.wire.v1.CheckAnswer;
+import io.tributary.common.wire.v1.DatasetLimits;
 import io.tributary.common.wire.v1.JobRemark;
+import io.tributary.common.wire.v1.SiteLimits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,7 +46,9 @@ class DisclosureTest {
             Stream.of(
                     CheckAnswer.getDescriptor(),
                     JobRemark.getDescriptor(),
-                    Catalogue.getDescriptor())
+                    Catalogue.getDescriptor(),
+                    SiteLimits.getDescriptor(),
+                    DatasetLimits.getDescriptor())
                 .map(
                     message ->
                         message.getFields().stream()
@@ -54,6 +58,8 @@ class DisclosureTest {
         .containsExactly(
             "id usable_rows missing_columns unknown_values other_units reason obstacle rough_examples unseen_values filled_values prose merged_columns lacking least_cell common_values",
             "job_digest verdict reason labels mixes_seeds",
-            "datasets remarks");
+            "datasets remarks limits",
+            "datasets approved_jobs",
+            "name max_rounds max_bytes jobs models unsolved_methods");
   }
 }

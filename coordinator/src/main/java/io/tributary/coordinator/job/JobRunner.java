@@ -177,6 +177,11 @@ public final class JobRunner {
     plans.takesAllSites = true;
   }
 
+  /** Names the sites for which the plan has added secure aggregation; before {@link #start}. */
+  public void hideSmallSites(List<String> small) {
+    plans.smallSites = small;
+  }
+
   /** Starts the job, or goes on with it where the ledger says that it stands. */
   public void start() {
     history.restore();
@@ -297,11 +302,25 @@ public final class JobRunner {
 
   /** Ends the job in order; {@link #done} tells when. */
   public void stop(String why) {
+    endEarly(new Halt(JobState.STOPPED, why));
+  }
+
+  /** Completes the job with the rounds that it has. */
+  public void complete(String why) {
+    endEarly(new Halt(JobState.COMPLETED, why));
+  }
+
+  /** Returns the rounds that have a model. */
+  public int roundsDone() {
+    return head.map(model -> model.next().roundsDone()).orElse(0);
+  }
+
+  private void endEarly(Halt end) {
     if (halt.filter(wanted -> !wanted.isPause()).isPresent() || done.isDone()) {
       return;
     }
-    halt = Optional.of(new Halt(JobState.STOPPED, why));
-    open.ifPresentOrElse(phase -> phase.stop(why), this::haltWhenIdle);
+    halt = Optional.of(end);
+    open.ifPresentOrElse(phase -> phase.stop(end.reason()), this::haltWhenIdle);
   }
 
   /**
@@ -579,9 +598,8 @@ public final class JobRunner {
 
   private void roundFailed(String why) {
     closePhase();
-    Optional<Halt> stopped = halt.filter(wanted -> !wanted.isPause());
-    if (stopped.isPresent()) {
-      end(JobState.STOPPED, stopped.get().reason());
+    if (halt.filter(wanted -> !wanted.isPause()).isPresent()) {
+      halted();
     } else {
       end(JobState.FAILED, failure(why));
     }
@@ -649,8 +667,8 @@ public final class JobRunner {
       evaluated(result, null);
     } else if (context.spec().evaluatesOnTest()) {
       evaluated(result, test.judge(model));
-    } else if (model.scores().isPresent()) {
-      evaluated(result, history.heldOut(model.scores().get(), model.round()));
+    } else if (model.scores().isPresent() && !plans.asksOwnScores(model.round())) {
+      evaluated(result, history.heldOut(model.scores().get(), model.round(), List.of()));
     } else {
       evaluate(
           plans.evaluation(
@@ -659,7 +677,15 @@ public final class JobRunner {
               context.spec().round().rejoinGraceMillis(),
               Optional.of(result.attempt())),
           model,
-          evaluation -> evaluated(result, history.heldOut(evaluation)));
+          evaluation -> {
+            RoundRecord.HeldOut reported = history.heldOut(evaluation);
+            evaluated(
+                result,
+                model
+                    .scores()
+                    .map(total -> history.heldOut(total, model.round(), reported.sites()))
+                    .orElse(reported));
+          });
     }
   }
 
@@ -677,7 +703,10 @@ public final class JobRunner {
   private void finish(ModelReference newest) {
     RoundRecord kept = history.best().kept(true).orElseThrow();
     int last = newest.next().roundsDone();
-    String why = last < context.spec().rounds() ? history.best().whyEnough() : null;
+    String why =
+        last < context.spec().rounds()
+            ? halt.map(Halt::reason).orElseGet(history.best()::whyEnough)
+            : null;
     if (context.spec().rounds() == 0 && kept.heldOut().loss() == null) {
       end(
           JobState.FAILED,
@@ -734,6 +763,8 @@ public final class JobRunner {
     Halt wanted = halt.orElseThrow();
     if (wanted.isPause()) {
       leave(ShownState.PAUSED, wanted.reason());
+    } else if (wanted.state() == JobState.COMPLETED) {
+      finish(head.orElseThrow());
     } else {
       end(JobState.STOPPED, wanted.reason());
     }

@@ -269,21 +269,31 @@ final class RoundHistory {
     return state.reason().isEmpty() ? null : state.reason();
   }
 
-  /** Returns a validation that only secure aggregation has added up. */
-  RoundRecord.HeldOut heldOut(SummedScores total, int sequence) {
+  /**
+   * Returns a validation that secure aggregation has added up.
+   *
+   * @param own the sites' answers beside it. One that keeps its scores back reports a loss of 0
+   */
+  RoundRecord.HeldOut heldOut(SummedScores total, int sequence, List<RoundRecord.SiteLoss> own) {
+    Map<String, RoundRecord.SiteLoss> told =
+        own.stream()
+            .filter(site -> site.loss() != null && site.loss() > 0)
+            .collect(Collectors.toMap(RoundRecord.SiteLoss::site, site -> site));
     List<RoundRecord.SiteLoss> sites =
         RoundPlans.sitesOf(context.ledger(), context.job(), sequence).stream()
             .sorted()
             .map(
                 site ->
-                    new RoundRecord.SiteLoss(
+                    told.getOrDefault(
                         site.value(),
-                        SummedScores.STATE,
-                        "its scores are only in the total",
-                        null,
-                        null,
-                        null,
-                        null))
+                        new RoundRecord.SiteLoss(
+                            site.value(),
+                            SummedScores.STATE,
+                            "its scores are only in the total",
+                            null,
+                            null,
+                            null,
+                            null)))
             .toList();
     try {
       total.answers().requirePossible(context.spec(), total.scored());

@@ -5,6 +5,7 @@ import io.tributary.common.base.BalancedRounds;
 import io.tributary.common.base.FittedRounds;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.program.RoundStep;
 import io.tributary.common.time.Timeout;
@@ -39,6 +40,7 @@ public final class RoundPlans {
   SiteChooser chooser = base -> Optional.empty();
   boolean forgetsRefusals;
   boolean takesAllSites;
+  List<String> smallSites = List.of();
   int expected; // by the step after a hold
 
   RoundPlans(JobContext context, RoundHistory history) {
@@ -60,6 +62,17 @@ public final class RoundPlans {
   public static boolean lacksASite(Ledger ledger, JobRow job, RoundStep step, int uploads) {
     return step.sites() instanceof RoundStep.SameAs same
         && sitesOf(ledger, job, same.sequence()).size() != uploads;
+  }
+
+  /**
+   * Whether sites are asked for their own scores beside a masked total. The difference is the total
+   * of the small sites, so they must be enough for secure aggregation.
+   */
+  boolean asksOwnScores(int sequence) {
+    Set<SiteName> sites = sitesOf(context.ledger(), context.job(), sequence);
+    long small = sites.stream().filter(site -> smallSites.contains(site.value())).count();
+    return !context.gateway().waitsForSites() // a simulation
+        || (small >= PrivacyRules.FEWEST_MEMBERS && small < sites.size());
   }
 
   /** Returns the only sites of the step after a model; empty if any will do. */

@@ -65,6 +65,23 @@ public record JobRow(
     return new JobRow(runId, name, other, state, reason, pseudonymKey, submittedAt);
   }
 
+  /** The same after another run has taken its name. */
+  JobRow replaced() {
+    return new JobRow(
+        runId,
+        name + "-" + runId.substring(name.length() + 1),
+        spec,
+        jobJson,
+        state,
+        reason,
+        pseudonymKey,
+        submittedAt);
+  }
+
+  public boolean isReplaced() {
+    return !name.equals(spec.name());
+  }
+
   /** The same in another state. */
   public JobRow in(JobState otherState, String otherReason) {
     return new JobRow(

@@ -281,17 +281,30 @@ public final class SqliteLedger implements Ledger {
   }
 
   @Override
-  public void setJobState(String runId, JobState state, String reason) {
+  public void replaceRun(String runId, String reason, JobRow successor) {
+    OrderRules.requireQueued(successor);
     writeTo(
         runId,
         job -> {
-          jobs.move(jobs.find(runId).orElseThrow(), state, reason);
-          if (state.isEnded()) {
-            // Those of earlier rounds were settled with them.
-            int round = log.head(job).map(ModelRow::round).orElse(0) + 1;
-            settleAllBut(Set.of(), runId, job, round, State.DISCARDED, reason);
-          }
+          OrderRules.requireNewRunId(found(successor.runId()), successor);
+          jobs.giveUpName(jobs.find(runId).orElseThrow());
+          move(runId, job, JobState.STOPPED, reason);
+          jobs.insert(successor);
         });
+  }
+
+  @Override
+  public void setJobState(String runId, JobState state, String reason) {
+    writeTo(runId, job -> move(runId, job, state, reason));
+  }
+
+  private void move(String runId, long job, JobState state, String reason) {
+    jobs.move(jobs.find(runId).orElseThrow(), state, reason);
+    if (state.isEnded()) {
+      // Those of earlier rounds were settled with them.
+      int round = log.head(job).map(ModelRow::round).orElse(0) + 1;
+      settleAllBut(Set.of(), runId, job, round, State.DISCARDED, reason);
+    }
   }
 
   @Override

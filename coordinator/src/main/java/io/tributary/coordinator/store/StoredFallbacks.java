@@ -24,13 +24,27 @@ import org.slf4j.LoggerFactory;
  * The fallbacks that jobs were submitted with: {@code fallbacks/RUN.json} in a home. {@code
  * RUN.plan} has the notes of a job's plan, and {@code RUN.txt} that of a release up to 0.3.0.
  * {@code RUN.times} lists the times that a job states although they equal a default. {@code
- * RUN.stated} holds its {@link StatedJob}. The job that counts is always the ledger's.
+ * RUN.stated} holds its {@link StatedJob}. {@code RUN.unmasked} has its {@link Unmasked} plan. The
+ * job that counts is always the ledger's.
  */
 @NullMarked
 public final class StoredFallbacks {
   private static final int PLAN_FORMAT = 1;
+  private static final int UNMASKED_FORMAT = 1;
 
   record StoredPlan(int format, List<PlanNote> notes) {}
+
+  /**
+   * How a job would have run if its plan had not added secure aggregation.
+   *
+   * @param job as JSON
+   * @param sites those that would have taken part
+   */
+  public record Unmasked(int format, String job, List<String> sites, List<PlanNote> notes) {
+    public JobSpec spec() {
+      return JobSpec.fromJson(job.getBytes(StandardCharsets.UTF_8));
+    }
+  }
 
   private final Path directory;
 
@@ -121,6 +135,34 @@ public final class StoredFallbacks {
                 read(row.spec(), row.runId() + ".txt")
                     .map(text -> untyped(new String(text, StandardCharsets.UTF_8))))
         .orElse(List.of());
+  }
+
+  public void keepUnmasked(String runId, JobSpec job, List<String> sites, List<PlanNote> notes) {
+    Unmasked plan =
+        new Unmasked(
+            UNMASKED_FORMAT, new String(job.toJson(), StandardCharsets.UTF_8), sites, notes);
+    write(runId + ".unmasked", Json.of(plan).getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** A job can do without this plan, so a damaged file only warns. */
+  public Optional<Unmasked> unmasked(JobRow row) {
+    String name = row.runId() + ".unmasked";
+    try {
+      Optional<byte[]> json = read(name);
+      Unmasked plan = json.isEmpty() ? null : Json.MAPPER.readValue(json.get(), Unmasked.class);
+      return Optional.ofNullable(plan)
+          .filter(
+              any ->
+                  any.format() == UNMASKED_FORMAT
+                      && any.job() != null
+                      && any.sites() != null
+                      && any.notes() != null)
+          .filter(any -> any.spec().name().equals(row.name()));
+    } catch (IOException | UserErrorException e) {
+      LoggerFactory.getLogger(StoredFallbacks.class)
+          .warn("{} cannot be read: {}", directory.resolve(name), OneLine.of(e));
+      return Optional.empty();
+    }
   }
 
   private static List<PlanNote> parseNotes(byte[] json) {

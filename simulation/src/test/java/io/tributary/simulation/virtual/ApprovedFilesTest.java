@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.client.Approvals;
 import io.tributary.client.SitePolicy;
-import io.tributary.client.internal.consent.FileDigests;
 import io.tributary.client.internal.consent.JobDifferences;
 import io.tributary.common.history.Histories;
 import io.tributary.common.history.TrainingJob;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.policy.FileDigests;
 import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.util.List;

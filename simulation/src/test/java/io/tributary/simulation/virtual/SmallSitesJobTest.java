@@ -14,6 +14,9 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.JobStage;
 import io.tributary.coordinator.internal.planning.PlanView;
+import io.tributary.coordinator.internal.views.JobViews;
+import io.tributary.coordinator.job.RoundRecord;
+import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.table.TableEngine;
@@ -23,12 +26,15 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The claims of docs/design/small-sites.md, at sites of which none has ten cases. */
 @Tag("slow")
@@ -164,6 +170,80 @@ class SmallSitesJobTest extends Consortium {
     completes("job");
     assertThat(trainedBy("job")).containsExactly("a", "b", "c");
     assertThat(risk("job", 1)).isGreaterThan(10 * risk("job", 0));
+  }
+
+  private void beginWithTwoLargeSitesAndSmallC() {
+    cases.putAll(Map.of("a", 50, "b", 40, "c", 4));
+    submit(job("job", "", ""), 3);
+    until(() -> row().state() != JobState.QUEUED);
+    assertThat(row().spec().masksUpdates()).isTrue();
+  }
+
+  private List<String> scoredAlone() {
+    List<RoundRecord> records = JobViews.records(ledger, row());
+    return records.get(records.size() - 1).heldOut().sites().stream()
+        .filter(site -> site.scores() != null)
+        .map(RoundRecord.SiteLoss::site)
+        .toList();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 2})
+  void theLargeSitesGoOnIfTheSmallOneIsLostBeforeAnyTotal(int models) {
+    beginWithTwoLargeSitesAndSmallC();
+    String masked = row().runId();
+    var ended = core.jobs().ended("job");
+    until(() -> ledger.models(masked).size() >= models);
+    leave("c");
+    completes("job");
+
+    assertThat(trainedBy("job")).containsExactly("a", "b");
+    assertThat(scoredAlone()).containsExactly("a", "b");
+    assertThat(ended.join().outcome()).isEqualTo("completed");
+    assertThat(notes("job")).contains("without sites that have too few rows");
+    // The sites hold entries of the first run's log, so the coordinator must keep it.
+    startCoordinator();
+    assertThat(shown(masked.replace('.', '-')).job().state()).isEqualTo("stopped");
+    assertThat(ledger.log(masked, 0, 1)).hasSize(1);
+  }
+
+  @Test
+  void afterATotalWithItsRowsTheJobWaitsForTheSmallSiteAndSaysWhy() {
+    beginWithTwoLargeSitesAndSmallC();
+    until(() -> ledger.models(row().runId()).size() > 2);
+    leave("c");
+    time.advance(600_000);
+
+    assertThat(ledger.jobs()).hasSize(1);
+    assertThat(shown("job").job().reason())
+        .contains("The rows of c are in totals", "'sites=[a, b]'");
+    start("c");
+    completes("job");
+    assertThat(trainedBy("job")).containsExactly("a", "b", "c");
+    assertThat(scoredAlone()).as("the rest of the total would be the small site's").isEmpty();
+  }
+
+  @Test
+  void aLostLargeSiteIsAwaitedAsWithoutSecureAggregation() {
+    beginWithTwoLargeSitesAndSmallC();
+    leave("b");
+    time.advance(600_000);
+
+    assertThat(ledger.jobs()).singleElement().returns(JobState.RUNNING, JobRow::state);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void largeSitesHaveTheirOwnScoresBesideThreeSmallOnesUnlessTheirPolicyWantsMasks(
+      boolean wantsMasks) {
+    cases.putAll(Map.of("a", 50, "d", 40, "e", 0));
+    policyOfD = SitePolicy.builder().leastSum(wantsMasks ? 3 : null).build();
+    run("job", "", 5);
+
+    assertThat(scoredAlone()).isEqualTo(wantsMasks ? List.of("a") : List.of("a", "d"));
+    assertThat(said)
+        .filteredOn(message -> message.getEvaluationReport().getAnswerCountsCount() > 0)
+        .hasSameSizeAs(scoredAlone());
   }
 
   @Test

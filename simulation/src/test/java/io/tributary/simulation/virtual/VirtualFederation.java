@@ -90,6 +90,7 @@ abstract class VirtualFederation {
   Clock clock = Clock.systemUTC();
   boolean masks = true;
   boolean deployed;
+  Set<SiteName> enrolled = Set.of();
   CoordinatorCore core;
 
   @BeforeAll
@@ -282,7 +283,7 @@ abstract class VirtualFederation {
                 Optional.empty(),
                 Optional.empty()));
     if (deployed) {
-      core.start(Set::of);
+      core.start(() -> enrolled);
     } else {
       core.start();
     }

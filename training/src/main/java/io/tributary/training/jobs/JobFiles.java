@@ -11,6 +11,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.older.EarlierDefaults;
 import io.tributary.common.older.KnownFallbacks;
+import io.tributary.common.policy.FileDigests;
 import io.tributary.training.hub.Hub;
 import io.tributary.training.hub.Snapshot;
 import io.tributary.training.peft.AdapterConfig;
@@ -38,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class JobFiles {
   /** The cohort where neither job nor caller knows the sites. */
-  public static final int DEFAULT_SITES = 2;
+  public static final int DEFAULT_SITES = FileDigests.DEFAULT_SITES;
 
   /** A branch is looked up once in a process, so that all runs of a sweep have one model. */
   private static final Map<String, Snapshot> FETCHED = new ConcurrentHashMap<>();

@@ -5,9 +5,12 @@ import io.tributary.common.analysis.Analysis;
 import io.tributary.common.analysis.methods.Analyses;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.AnalysisRules;
+import io.tributary.common.policy.TableMethod;
 import io.tributary.common.program.AnalysisProgram;
 import io.tributary.common.program.Trait;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** What a site's policy says of an exact release of a table, whatever the rows are. */
 public final class ReleasePolicy {
@@ -35,15 +38,24 @@ public final class ReleasePolicy {
                 .formatted(job.privacy().leastCell(), policy.leastCell()));
       }
     }
-    AnalysisRules.Method method =
-        job.data().classNames() == null
-            ? AnalysisRules.Method.LINEAR
-            : AnalysisRules.Method.LOGISTIC;
-    return policy.analyses() == null || policy.analyses().contains(method)
+    AnalysisRules.Method method = TableMethod.of(job);
+    return lists(policy, method)
         ? Optional.empty()
         : Optional.of(
             "a solved model takes the exact sums of a regression, and this site's policy.analyses does not list %s: state local.head: trained"
                 .formatted(method));
+  }
+
+  /** Returns the methods of the table models that this site would train, but not solve. */
+  public static List<AnalysisRules.Method> unsolved(SitePolicy policy, boolean givesStatistics) {
+    return Stream.of(AnalysisRules.Method.LINEAR, AnalysisRules.Method.LOGISTIC)
+        .filter(
+            method -> policy.maxEpsilon() == null && !(givesStatistics && lists(policy, method)))
+        .toList();
+  }
+
+  private static boolean lists(SitePolicy policy, AnalysisRules.Method method) {
+    return policy.analyses() == null || policy.analyses().contains(method);
   }
 
   public static Optional<String> objection(

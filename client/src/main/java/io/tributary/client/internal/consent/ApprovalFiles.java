@@ -9,6 +9,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.JobStudy;
+import io.tributary.common.policy.FileDigests;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Sha256;
 import java.io.IOException;

@@ -15,6 +15,8 @@ import io.tributary.common.audit.Audit;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.policy.FileDigests;
+import io.tributary.common.policy.UpdateLimits;
 import io.tributary.common.program.Release;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.program.Trait;
@@ -128,8 +130,7 @@ public final class JobMeter {
         throw policy.maxHours() == null
             ? e
             : new TaskRefusedException(
-                "the job has used up this site's policy.max-hours of " + policy.maxHours(),
-                Outlook.LASTING.cause(e));
+                UpdateLimits.HOURS_USED_UP + " of " + policy.maxHours(), Outlook.LASTING.cause(e));
       } finally {
         DurableFiles.writeOwnerOnly(
             file,

@@ -4,20 +4,17 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.client.SitePolicy;
 import io.tributary.client.internal.analysis.ReleasePolicy;
 import io.tributary.common.algorithm.QFedAvg;
-import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Statistics;
 import io.tributary.common.job.TaskJobs;
-import io.tributary.common.job.internal.JobStudy;
-import io.tributary.common.masks.Members;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.Feature;
-import io.tributary.common.program.Release;
+import io.tributary.common.policy.FileDigests;
+import io.tributary.common.policy.UpdateLimits;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.program.Trait;
-import io.tributary.common.store.Sha256;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -144,20 +141,13 @@ public final class PolicyChecks {
             policy.models(),
             Objects.toString(job.model().preset(), ""),
             List.of(
-                modelDigest(job),
+                FileDigests.ofModel(job),
                 external == null ? "" : external.program(),
                 job.model().base() == null ? "" : job.model().base().digest()));
   }
 
   private static boolean isUnlisted(SitePolicy policy, JobSpec job) {
-    return policy.jobs() != null
-        && !allows(
-            policy.jobs(),
-            job.name(),
-            Stream.concat(
-                    Stream.of(Sha256.hex(JobStudy.without(job).toJson()), FileDigests.of(job)),
-                    FileDigests.covering(job).stream())
-                .toList());
+    return policy.jobs() != null && !allows(policy.jobs(), job.name(), FileDigests.naming(job));
   }
 
   /**
@@ -172,38 +162,7 @@ public final class PolicyChecks {
 
   /** Why this site will not make so many updates for one job, if so. */
   static Optional<String> objectionToUpdates(SitePolicy policy, JobSpec job, long updates) {
-    if (policy.maxRounds() != null && updates > policy.maxRounds()) {
-      return Optional.of(
-          "the job asks for %d updates but this site's policy.max-rounds is %d"
-              .formatted(updates, policy.maxRounds()));
-    }
-    if (policy.maxBytes() == null) {
-      return Optional.empty();
-    }
-    long trailer = Members.mostTrailerBytes(job);
-    long bytes = 0;
-    long withSums = 0;
-    for (Release release : RoundProgram.of(job).releases()) {
-      boolean extra = release.payload().isExchange();
-      long total = (extra ? release.maxCount() : updates) * (release.maxBytes() + trailer);
-      bytes += extra ? 0 : total;
-      withSums += total;
-    }
-    if (bytes > policy.maxBytes()) {
-      return Optional.of(
-          "%d updates have %d bytes but this site's policy.max-bytes is %d"
-              .formatted(updates, bytes, policy.maxBytes()));
-    }
-    return withSums <= policy.maxBytes()
-        ? Optional.empty()
-        : Optional.of(
-            "with the sums that solve its head, the job may take %d bytes but this site's policy.max-bytes is %d: state local.head: trained"
-                .formatted(withSums, policy.maxBytes()));
-  }
-
-  /** Of the job's {@code model} block. */
-  public static String modelDigest(JobSpec job) {
-    return Sha256.hex(ConfigReader.toCanonicalJson(job.model()));
+    return new UpdateLimits(policy.maxRounds(), policy.maxBytes()).objection(job, updates);
   }
 
   /** No name is as long as a digest, so none can pass for one. */

@@ -11,6 +11,7 @@ import io.tributary.common.runtime.Daemons;
 import io.tributary.common.wire.v1.Catalogue;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.JobRemark;
+import io.tributary.common.wire.v1.SiteLimits;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.util.List;
@@ -24,8 +25,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells a coordinator that has asked which data sets and columns this site lists, with its remarks
- * on jobs, and again when they change. Confined to the agent's thread; tables are read on another.
+ * Tells a coordinator that has asked which data sets and columns this site lists, with its limits
+ * and its remarks on jobs, and again when they change. Confined to the agent's thread; tables are
+ * read on another.
  */
 public final class SiteCatalogue {
   private static final Logger LOG = LoggerFactory.getLogger(SiteCatalogue.class);
@@ -42,10 +44,16 @@ public final class SiteCatalogue {
   private @Nullable Consumer<Envelope> asker;
   private boolean reading;
   private final Supplier<List<JobRemark>> remarks;
+  private final Supplier<SiteLimits> limits;
   private List<JobRemark> told = List.of();
 
   public SiteCatalogue(
-      SiteDatasets datasets, Supplier<List<JobRemark>> remarks, Executor agentThread, Clock clock) {
+      SiteDatasets datasets,
+      Supplier<SiteLimits> limits,
+      Supplier<List<JobRemark>> remarks,
+      Executor agentThread,
+      Clock clock) {
+    this.limits = limits;
     this.remarks = remarks;
     this.listed = datasets.listed();
     this.agentThread = agentThread;
@@ -98,7 +106,9 @@ public final class SiteCatalogue {
     if (asker != null && known != null) {
       told = remarks.get();
       asker.accept(
-          Envelope.newBuilder().setCatalogue(known.toBuilder().addAllRemarks(told)).build());
+          Envelope.newBuilder()
+              .setCatalogue(known.toBuilder().addAllRemarks(told).setLimits(limits.get()))
+              .build());
     }
   }
 

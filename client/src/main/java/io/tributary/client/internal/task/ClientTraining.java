@@ -1,6 +1,7 @@
 package io.tributary.client.internal.task;
 
 import io.tributary.client.TaskExecutor;
+import io.tributary.client.data.SiteData;
 import io.tributary.client.internal.analysis.OpenAnalyses;
 import io.tributary.client.internal.analysis.ReleaseGate;
 import io.tributary.client.internal.consent.PolicyChecks;
@@ -283,16 +284,24 @@ public final class ClientTraining {
       throws IOException {
     JobSpec job = order.terms().job();
     gate.admitSolving(order, datasets.policyFor(job));
-    PooledRows rows =
-        new PooledRows(
-            job,
-            (trainer instanceof SiteClasses.Holder holder ? holder.data() : gate.plannedData(job))
-                .orElseThrow(),
-            order.stage().pool());
+    PooledRows rows = new PooledRows(job, table(job), order.stage().pool());
     if (!storage.isSimulated()) {
       storage.requireSameRecords(order, rows.fingerprint());
     }
     return PooledAnswers.values(order, rows, datasets.policyFor(job), weights, control);
+  }
+
+  private SiteData table(JobSpec job) {
+    return (trainer instanceof SiteClasses.Holder holder ? holder.data() : gate.plannedData(job))
+        .orElseThrow();
+  }
+
+  /** Whoever simulates has the data, and may see every site's scores. */
+  private boolean scoresAlone(EvaluationTask task) {
+    JobSpec job = task.job();
+    return task.round() > 0
+        && (storage.isSimulated()
+            || PooledAnswers.mayScoreAlone(job, datasets.policyFor(job), table(job)));
   }
 
   private long[] analysisSums(TaskOrder order, float[] state, TaskControl control)
@@ -452,7 +461,7 @@ public final class ClientTraining {
                   scores.note(
                       order.id().runId(), digest(task.weights()).hex(), task.job(), evaluation));
     }
-    if (Trait.POOLED_CELLS.holdsFor(task.job())) {
+    if (Trait.POOLED_CELLS.holdsFor(task.job()) && !scoresAlone(task)) {
       return PooledAnswers.unmasked(task, evaluation);
     }
     return PolicyChecks.lets(datasets.policyFor(task.job()), MetricNames.SCORES)

@@ -1,6 +1,7 @@
 package io.tributary.client.internal.task;
 
 import io.tributary.client.SitePolicy;
+import io.tributary.client.data.SiteData;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.terms.MetricNames;
 import io.tributary.client.internal.terms.TaskOrder;
@@ -10,6 +11,7 @@ import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.internal.data.PooledRows;
 import io.tributary.common.analysis.SumsRefusedException;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.exchange.PooledState;
 import io.tributary.common.exchange.SummedScores;
 import io.tributary.common.head.HeadSums;
@@ -67,6 +69,21 @@ final class PooledAnswers {
         found.targetCount(),
         scored ? found.targetCount() : 0,
         scored ? found.answers() : AnswerSums.NONE);
+  }
+
+  /**
+   * Whether the site would take the same job without secure aggregation and without asking anyone.
+   * Its own scores then tell the coordinator nothing that it could not ask for.
+   */
+  static boolean mayScoreAlone(JobSpec job, SitePolicy policy, SiteData data) {
+    JobSpec plain = Kinds.with(job, "privacy", null);
+    return policy.approval() != SitePolicy.Approval.STEWARD
+        && PolicyChecks.objectionToModel(policy, plain).isEmpty()
+        && data.examples(plain, policy.oneClass(), toldByTheCheck -> {}).check().refusal() == null
+        && DataFindings.coarseRows(plain, data, policy.leastCell())
+            .filter(rows -> rows.refusal().isEmpty())
+            .filter(rows -> !rows.widelyMerged().contains(job.data().label().name()))
+            .isPresent();
   }
 
   /** Returns what may leave without a mask. A classifier of zeros has one loss for all classes. */

@@ -6,6 +6,7 @@ import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.coordinator.CoordinatorConfig;
+import io.tributary.coordinator.internal.sites.KeptLimits;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.JobRounds;
@@ -57,6 +58,7 @@ final class HomeCopy {
           "page-people",
           "fallbacks",
           StoredHistories.DIRECTORY,
+          KeptLimits.DIRECTORY,
           "site-versions");
 
   /** The copy lacks something: the coordinator was faster, or its home is damaged. */

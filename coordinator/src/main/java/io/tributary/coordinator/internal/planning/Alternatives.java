@@ -47,12 +47,13 @@ record Alternatives(Submission job, Facts facts, Function<Submission, Plan.Decid
   /** One site's fallback may hide that another would force one too. */
   private Optional<Plan.Alternative> withoutCostlySites(Plan.Outline plan) {
     List<String> others = new ArrayList<>(plan.answers().sites(Willingness::mayAccept));
-    if (!others.removeAll(
-            plan.notes().stream()
-                .filter(note -> note.cost() != null)
-                .flatMap(note -> note.sites().stream())
-                .toList())
-        || others.isEmpty()) {
+    List<String> costly =
+        plan.notes().stream()
+            .filter(note -> note.cost() != null)
+            .flatMap(note -> note.sites().stream())
+            .toList();
+    boolean someAway = plan.away().stream().anyMatch(site -> costly.contains(site.name()));
+    if (!(others.removeAll(costly) || someAway) || others.isEmpty()) {
       return Optional.empty();
     }
     String sites = Json.of(others);

@@ -1,6 +1,7 @@
 package io.tributary.coordinator.internal.planning;
 
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.wire.v1.SiteLimits;
 import io.tributary.coordinator.internal.sites.SiteVersion;
 import java.util.List;
 import java.util.Map;
@@ -35,11 +36,19 @@ public record Facts(
     NEVER_SEEN
   }
 
-  /** A site without a version has no say in the job's defaults. */
+  /**
+   * A site without a version has no say in the job's defaults.
+   *
+   * @param limits as it last told them; they count only while it is away
+   */
   public record Site(
-      String name, Presence presence, String whyAway, Optional<SiteVersion> version) {
+      String name,
+      Presence presence,
+      String whyAway,
+      Optional<SiteVersion> version,
+      Optional<SiteLimits> limits) {
     public static Site connected(String name) {
-      return new Site(name, Presence.CONNECTED, "", Optional.empty());
+      return new Site(name, Presence.CONNECTED, "", Optional.empty(), Optional.empty());
     }
 
     boolean isAway() {

@@ -6,6 +6,7 @@ import io.tributary.common.history.PlanNote;
 import io.tributary.common.job.JobSpec;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /** What is to happen with a job that has not begun. */
@@ -57,13 +58,15 @@ public sealed interface Plan {
    *
    * @param answers none if nothing depended on them
    * @param alternatives edits of the job with which its plan has no cost
+   * @param unmasked the plan of a starting job before it got secure aggregation for small sites
    */
   record Outline(
       JobSpec job,
       Answers answers,
       List<Facts.Site> away,
       List<PlanNote> notes,
-      List<Alternative> alternatives) {
+      List<Alternative> alternatives,
+      Optional<Outline> unmasked) {
     public JobMethod.Kind method() {
       return JobMethod.kind(job);
     }

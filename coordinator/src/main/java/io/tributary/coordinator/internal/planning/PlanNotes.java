@@ -26,6 +26,12 @@ final class PlanNotes {
     return List.copyOf(notes);
   }
 
+  PlanNotes copy() {
+    PlanNotes copy = new PlanNotes();
+    copy.notes.addAll(notes);
+    return copy;
+  }
+
   void add(Kind kind, List<String> sites, List<String> keys, @Nullable String reason) {
     notes.add(PlanNote.of(kind, sites, keys, reason, null));
   }
@@ -77,6 +83,21 @@ final class PlanNotes {
                     : Objects.requireNonNull(before.bySite().get(sites.get(0))).check().refusal(),
                 wanted,
                 chosen));
+  }
+
+  /** Names the absent sites that a fallback is for. */
+  void absentSites(JobSpec wanted, JobSpec chosen, Map<String, AbsentSites.Gain> gains) {
+    Map<AbsentSites.Gain, List<String>> won = new LinkedHashMap<>();
+    gains.forEach((site, gain) -> won.computeIfAbsent(gain, any -> new ArrayList<>()).add(site));
+    won.forEach(
+        (gain, sites) -> {
+          switch (gain.objection()) {
+            case RELEASE -> fallback(Kind.FALLBACK_FOR_RELEASE, sites, null, wanted, chosen);
+            case APPROVAL -> fallback(Kind.FALLBACK_FOR_APPROVAL, sites, null, wanted, chosen);
+            case UPDATES, EXACT_SUMS, PINNED_JOB, PINNED_MODEL ->
+                fallback(Kind.FALLBACK_FOR_POLICY, sites, gain.reason(), wanted, chosen);
+          }
+        });
   }
 
   private void fallback(

@@ -28,11 +28,13 @@ import java.util.stream.Stream;
  *
  * <pre>
  *   wait ─► values ─► small sites ─► prose ─► rounds ─► releases ─► cohort ─► policies ─► approvals
+ *   ─► absent sites
  * </pre>
  */
 public final class Planner {
   private final Facts facts;
   private final boolean wantsValues;
+  private final AbsentSites absent;
 
   /** Ends a pass at its first open question, so that the rules can be written as plain calls. */
   private static final class Unanswered extends RuntimeException {
@@ -47,6 +49,7 @@ public final class Planner {
   private Planner(Submission job, Facts facts) {
     this.wantsValues = job.takesValues();
     this.facts = facts;
+    this.absent = new AbsentSites(job, facts);
   }
 
   public static Plan plan(Submission job, Facts facts) {
@@ -95,7 +98,19 @@ public final class Planner {
   private Plan.Decided decide(Submission submitted) {
     PlanNotes notes = new PlanNotes();
     Submission job = withSiteValues(submitted, notes);
-    job = SmallSites.pooled(job, draft(job, facts), this::askDraft, notes).orElse(job);
+    PlanNotes withoutMasks = notes.copy();
+    Optional<Submission> pooled = SmallSites.pooled(job, draft(job, facts), this::askDraft, notes);
+    Optional<Plan.Outline> unmasked =
+        pooled
+            .filter(any -> facts.purpose() == Facts.Purpose.START && !job.job().masksUpdates())
+            .map(any -> decide(submitted, job, withoutMasks, Optional.empty()))
+            .filter(Plan.Run.class::isInstance)
+            .map(Plan.Decided::outline);
+    return decide(submitted, pooled.orElse(job), notes, unmasked);
+  }
+
+  private Plan.Decided decide(
+      Submission submitted, Submission job, PlanNotes notes, Optional<Plan.Outline> unmasked) {
     JobSpec found = draft(job, facts);
     Answers objections = Answers.NONE;
     if (Submission.hasDefaults(job.job())) {
@@ -104,12 +119,13 @@ public final class Planner {
               .filter(
                   other ->
                       askDraft(submitted).haveOnlyProse()
-                          && askDraft(submitted).holdFor(askDraft(other)));
+                          && askDraft(submitted).holdFor(askDraft(other))
+                          && absent.holdFor(drafts(submitted), drafts(other)));
       prose.ifPresent(any -> notes.add(PlanNote.Kind.PROSE, List.of(), List.of(), null));
       job = prose.orElse(job);
       Submission sized = withFittedRounds(job);
       List<JobSpec> choices = knownToAll(sized);
-      found = mostAllowed(sized, choices);
+      found = allowed(sized);
       if (choices.size() > 1) {
         objections = ask(cohort(sized).settle(choices.get(0), this::ask));
       }
@@ -129,9 +145,11 @@ public final class Planner {
                 .answers()
                 .getOrDefault(new Plan.Ask(chosen, Set.of(), wantsValues), Answers.NONE);
     notes.olderSites(settled, facts.sites());
+    notes.absentSites(known.get(0), chosen, absent.gains(known.get(0), chosen));
     notes.objections(known.get(0), chosen, objections, answers);
     notes.attendance(answers, facts.away());
-    Plan.Outline outline = new Plan.Outline(chosen, answers, facts.away(), notes.all(), List.of());
+    Plan.Outline outline =
+        new Plan.Outline(chosen, answers, facts.away(), notes.all(), List.of(), unmasked);
     if (facts.purpose() == Facts.Purpose.PREVIEW) {
       outline =
           new Plan.Outline(
@@ -139,7 +157,8 @@ public final class Planner {
               answers,
               facts.away(),
               notes.all(),
-              new Alternatives(submitted, facts, this::decideEdited).to(outline));
+              new Alternatives(submitted, facts, this::decideEdited).to(outline),
+              unmasked);
     }
     int declining =
         (int)
@@ -166,7 +185,7 @@ public final class Planner {
     Submission grown =
         Stream.of(values, classes)
             .map(more -> job.mapped(each -> SiteValues.added(each, more)))
-            .filter(other -> before.holdFor(askDraft(other)))
+            .filter(other -> before.holdFor(askDraft(other)) && losesNoSite(job, other))
             .findFirst()
             .orElse(job);
     Answers left = askDraft(grown);
@@ -186,6 +205,20 @@ public final class Planner {
     return grown;
   }
 
+  /**
+   * A site may have pinned a fallback, which changes too. One that is here outweighs absent ones.
+   */
+  private boolean losesNoSite(Submission job, Submission changed) {
+    Answers before = ask(allowed(job));
+    Answers after = ask(allowed(changed));
+    return before.holdFor(after)
+        && (after.willing() > before.willing() || absent.holdFor(drafts(job), drafts(changed)));
+  }
+
+  private List<JobSpec> drafts(Submission job) {
+    return knownToAll(job).stream().map(cohort(job)::draft).toList();
+  }
+
   /** Fits open rounds to the largest site, unless a site accepts only the job as it is. */
   private Submission withFittedRounds(Submission job) {
     if (!job.hasOpenRounds()) {
@@ -194,7 +227,11 @@ public final class Planner {
     Answers before = askDraft(job);
     Submission sized = job.withRoundsOf(FittedRounds.of(draft(job, facts), before.largestSite()));
     Answers after = askDraft(sized);
-    return before.holdFor(after) && !after.has(Willingness.OVER_LIMIT) ? sized : job;
+    return before.holdFor(after)
+            && !after.has(Willingness.OVER_LIMIT)
+            && absent.holdFor(drafts(job), drafts(sized))
+        ? sized
+        : job;
   }
 
   /** Returns the first job that all sites' releases can run, and the fallbacks after it. */
@@ -203,6 +240,17 @@ public final class Planner {
     return choices.subList(
         facts.sites().stream().mapToInt(site -> site.firstKnown(choices)).max().orElse(0),
         choices.size());
+  }
+
+  /** Returns the choice that the connected sites allow, and of those the best for absent ones. */
+  private JobSpec allowed(Submission job) {
+    JobSpec best = mostAllowed(job, knownToAll(job));
+    for (JobSpec choice : knownToAll(job.settledAs(best.round()))) {
+      if (absent.prefer(choice, best) && ask(best).holdFor(ask(choice))) {
+        best = choice;
+      }
+    }
+    return best;
   }
 
   /** Returns the first choice, unless a policy declines it and more sites accept a later one. */

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.history.PlanNote;
 import io.tributary.common.job.internal.JobStudy;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.job.internal.ValidationJob;
@@ -129,6 +130,9 @@ final class ActiveJobs {
       if (openKeys.contains(Submission.COHORT)) {
         runner.takeAllSites();
       }
+      stored.notes(row).stream()
+          .filter(note -> note.kind() == PlanNote.Kind.POOLED_CELLS)
+          .forEach(note -> runner.hideSmallSites(note.sites()));
       this.answers = new JobAnswers(row, ledger, membership);
       this.wait =
           new SiteWait(
@@ -143,6 +147,7 @@ final class ActiveJobs {
                   ports.timer(),
                   ports.clock(),
                   this::lookAgain),
+              new LateFallbacks(row, ledger, stored),
               runner,
               answers,
               membership,

@@ -5,6 +5,7 @@ import static io.tributary.common.config.UserErrorException.refused;
 import com.google.protobuf.ByteString;
 import io.tributary.common.algorithm.Custom;
 import io.tributary.common.base.Submission;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.TaskJobs;
@@ -15,6 +16,8 @@ import io.tributary.common.older.KnownFallbacks;
 import io.tributary.common.older.StatedTimes;
 import io.tributary.common.program.AnalysisProgram;
 import io.tributary.common.receipts.Pseudonyms;
+import io.tributary.common.store.AtomicRename;
+import io.tributary.common.store.DurableFiles;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.coordinator.CoordinatorCore;
 import io.tributary.coordinator.JobView;
@@ -24,8 +27,11 @@ import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
+import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.store.ImportedModels;
 import io.tributary.coordinator.store.StoredFallbacks;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -100,17 +106,7 @@ record JobIntake(
                   + " done, or stop some")
               .formatted(queued, options.maxQueuedJobs()));
     }
-    byte[] pseudonymKey = new byte[Pseudonyms.KEY_BYTES];
-    ports.random().nextBytes(pseudonymKey);
-    JobRow row =
-        new JobRow(
-            "%s.%08x".formatted(job.name(), ports.random().nextInt()),
-            job.name(),
-            job,
-            JobState.QUEUED,
-            "",
-            ByteString.copyFrom(pseudonymKey),
-            ports.clock().instant());
+    JobRow row = newRun(job);
     new StoredFallbacks(home).keep(row, submission);
     if (membership.isDeployed()) { // in a simulation, every time is firm
       new StoredFallbacks(home).keepStatedTimes(row, StatedTimes.of(sent));
@@ -124,6 +120,58 @@ record JobIntake(
       ledger.keepSubmitter(row.runId(), submitter);
     }
     return row;
+  }
+
+  private JobRow newRun(JobSpec job) {
+    byte[] pseudonymKey = new byte[Pseudonyms.KEY_BYTES];
+    ports.random().nextBytes(pseudonymKey);
+    return new JobRow(
+        "%s.%08x".formatted(job.name(), ports.random().nextInt()),
+        job.name(),
+        job,
+        JobState.QUEUED,
+        "",
+        ByteString.copyFrom(pseudonymKey),
+        ports.clock().instant());
+  }
+
+  /** Stops a masked run, and queues the plan that it had replaced under the same name. */
+  JobRow replaceByUnmasked(JobRow masked, String reason) {
+    StoredFallbacks stored = new StoredFallbacks(home);
+    StoredFallbacks.Unmasked plan = stored.unmasked(masked).orElseThrow();
+    JobRow row = newRun(plan.spec());
+    stored.keep(
+        row,
+        new Submission(row.spec(), List.of(), stored.of(masked).openKeys(), stored.stated(masked)));
+    stored.keepStatedTimes(row, stored.statedTimes(masked));
+    stored.keepNotes(row.runId(), plan.notes());
+    new JobHistories(ledger, home).keepStart(row);
+    ledger.replaceRun(masked.runId(), reason, row);
+    ledger.submitter(masked.runId()).ifPresent(name -> ledger.keepSubmitter(row.runId(), name));
+    moveFilesOf(ledger.job(masked.runId()).orElseThrow());
+    return row;
+  }
+
+  /** Gives a replaced run's files its new name, unless its successor has begun. */
+  void moveFilesOf(JobRow replaced) {
+    Path from = CoordinatorHome.job(home, replaced.spec().name()).root();
+    Path to = CoordinatorHome.job(home, replaced.name()).root();
+    try {
+      if (Files.exists(from)
+          && Files.notExists(to)
+          && ledger
+              .jobNamed(replaced.spec().name())
+              .flatMap(row -> ledger.head(row.runId()))
+              .isEmpty()) {
+        AtomicRename.move(from, to);
+        DurableFiles.syncDirectory(to.getParent());
+      }
+    } catch (IOException e) {
+      throw UserErrorException.failed(
+          "%s cannot be renamed to %s (%s): check the coordinator's disk, and start it again"
+              .formatted(from, to, OneLine.of(e)),
+          e);
+    }
   }
 
   private void requireRunnable(JobSpec job) {

@@ -10,6 +10,7 @@ import io.tributary.coordinator.internal.planning.Facts;
 import io.tributary.coordinator.internal.planning.Plan;
 import io.tributary.coordinator.internal.planning.Planner;
 import io.tributary.coordinator.internal.planning.StartWait;
+import io.tributary.coordinator.internal.planning.Willingness;
 import io.tributary.coordinator.internal.sites.ConnectedSites;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.Timer;
@@ -207,6 +208,14 @@ final class QueuedPlans {
   }
 
   private void keep(JobRow row, Plan.Outline plan) {
+    plan.unmasked()
+        .ifPresent(
+            other ->
+                stored.keepUnmasked(
+                    row.runId(),
+                    other.job(),
+                    other.answers().sites(Willingness::mayAccept),
+                    other.notes()));
     boolean changed = !plan.job().equals(row.spec());
     if (changed) {
       ledger.replaceJob(row.runId(), plan.job());

@@ -9,6 +9,7 @@ import io.tributary.common.time.Durations;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.SiteCheck;
+import io.tributary.common.wire.v1.Catalogue;
 import io.tributary.common.wire.v1.CheckAnswer;
 import io.tributary.common.wire.v1.CheckRequest;
 import io.tributary.common.wire.v1.Envelope;
@@ -19,6 +20,7 @@ import io.tributary.coordinator.internal.planning.Planner;
 import io.tributary.coordinator.internal.planning.SiteAnswer;
 import io.tributary.coordinator.internal.planning.Willingness;
 import io.tributary.coordinator.internal.sites.ConnectedSites;
+import io.tributary.coordinator.internal.sites.KeptLimits;
 import io.tributary.coordinator.internal.sites.SiteVersion;
 import io.tributary.coordinator.internal.sites.SiteVersions;
 import io.tributary.coordinator.job.Timer;
@@ -59,6 +61,7 @@ final class SiteSurvey {
   private final ActiveJobs jobs;
   private final Timer timer;
   private final SiteVersions versions;
+  private final KeptLimits limits;
   private final Map<Long, Poll> polls = new HashMap<>();
   private long lastPoll;
 
@@ -69,11 +72,18 @@ final class SiteSurvey {
     this.jobs = jobs;
     this.timer = timer;
     this.versions = new SiteVersions(home);
+    this.limits = new KeptLimits(home);
   }
 
   void connected(SiteName site, List<String> capabilities) {
     if (membership.isDeployed()) {
       versions.keep(site, capabilities);
+    }
+  }
+
+  void told(SiteName site, Catalogue catalogue) {
+    if (membership.isDeployed()) {
+      limits.keep(site, Optional.of(catalogue.getLimits()).filter(any -> catalogue.hasLimits()));
     }
   }
 
@@ -103,7 +113,8 @@ final class SiteSurvey {
         site.value(),
         membership.isConnected(site) ? Facts.Presence.CONNECTED : presence,
         membership.whyAway(site),
-        version);
+        version,
+        limits.of(site));
   }
 
   /** Earlier coordinators kept no versions, but a site can still do what it has done. */

@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -62,6 +63,10 @@ final class SiteWait {
   private Attendance attendance = new Attendance(new TreeMap<>(), 0, false);
   private final boolean takesAllSites;
   private final NeededSites needed;
+  private final LateFallbacks fallbacks;
+  private final Countdown fallbackWait;
+  private Optional<String> replacement = Optional.empty();
+  private boolean settled; // the job is about to end, or to be replaced
   private @Nullable Hold hold;
   private Optional<String> heldFor = Optional.empty();
   private boolean lacksSites;
@@ -76,6 +81,7 @@ final class SiteWait {
       Set<String> openKeys,
       List<String> statedTimes,
       NeededSites needed,
+      LateFallbacks fallbacks,
       JobRunner runner,
       JobAnswers answers,
       Membership membership,
@@ -87,6 +93,8 @@ final class SiteWait {
     this.runner = runner;
     this.takesAllSites = openKeys.contains(Submission.COHORT);
     this.needed = needed;
+    this.fallbacks = fallbacks;
+    this.fallbackWait = new Countdown(timer, lookAgain);
     this.answers = answers;
     this.membership = membership;
     this.timer = timer;
@@ -107,7 +115,7 @@ final class SiteWait {
 
   /** Works out anew where the job stands. Never called from within a job's step. */
   void look() {
-    if (failure != null) {
+    if (settled) {
       return;
     }
     answers.recovered(runner.sites().need()).forEach(runner::askAgain);
@@ -137,10 +145,13 @@ final class SiteWait {
     stewardWait.runWhile(blocked && bounded, RoundRules.MAX_WAIT_MILLIS);
     lastAnswers.runWhile(outlook == Outlook.FAILS, NOTICE_MILLIS);
     cohortWait.runWhile(!lacksSites && gathersOnlyLostSites(), rules.rejoinGraceMillis());
-    if (lastAnswers.isOver() || (outlook == Outlook.FAILS && blocked && !answers.awaitsAny())) {
-      fail("");
+    fallbackWait.runWhile(lacksSites && hasFallback(), rules.rejoinGraceMillis());
+    if (fallbackWait.isOver()
+        || lastAnswers.isOver()
+        || (outlook == Outlook.FAILS && blocked && !answers.awaitsAny())) {
+      giveUp("");
     } else if (ownWait.isOver() || stewardWait.isOver()) {
-      fail(
+      giveUp(
           " within "
               + Durations.ofMillis(ownWait.isOver() ? waitMillis : RoundRules.MAX_WAIT_MILLIS));
     } else if (cohortWait.isOver()) {
@@ -255,7 +266,7 @@ final class SiteWait {
     if (told.containsAll(lost) && !uninvited) {
       return;
     }
-    String awaited = attendance.awaited();
+    String awaited = attendance.awaited() + fallbacks.advice(attendance);
     Long last = toldAtMillis.get(awaited);
     long quietMillis = last == null ? 0 : last + REPEAT_MILLIS - timer.nowMillis();
     repeat.reset();
@@ -278,19 +289,38 @@ final class SiteWait {
     }
   }
 
-  private void fail(String after) {
+  /** Sites that are only postponed, or still asked, come by themselves. */
+  private boolean hasFallback() {
+    return Stream.of(Kind.AWAY, Kind.FAILING, Kind.DECLINED)
+            .anyMatch(kind -> attendance.count(kind) > 0)
+        && (fallbacks.whyUnmask(attendance).isPresent()
+            || fallbacks.whyComplete(attendance, runner.roundsDone()).isPresent());
+  }
+
+  /** Ends the wait, by a fallback if there is one. */
+  private void giveUp(String after) {
+    settled = true;
+    close();
+    replacement = fallbacks.whyUnmask(attendance);
+    Optional<String> complete = fallbacks.whyComplete(attendance, runner.roundsDone());
+    if (replacement.isPresent()) {
+      runner.pause("the job begins again");
+      return;
+    } else if (complete.isPresent()) {
+      runner.complete(complete.get());
+      return;
+    }
     failure =
         "%s%s: %s. Once the sites are ready, `tributary job resume %s` goes on; a corrected job needs a new name%s"
             .formatted(
                 JobRow.STRANDED,
                 after,
-                attendance.failure(),
+                attendance.failure() + fallbacks.advice(attendance),
                 job.name(),
                 job.spec().protectsRecords()
                     ? ". `tributary job stop` frees the privacy budget that this one has reserved"
                     : "");
     answers.keepStrangers();
-    close();
     runner.pause(JobRow.STRANDED); // sites hear this, and not each other's reasons
   }
 
@@ -312,7 +342,7 @@ final class SiteWait {
       return Optional.of(
           attendance.outlook() == Outlook.FAILS
               ? attendance.failure()
-              : "waits for " + attendance.awaited());
+              : "waits for " + attendance.awaited() + fallbacks.advice(attendance));
     }
     if (heldFor.isPresent()) {
       return heldFor;
@@ -351,9 +381,14 @@ final class SiteWait {
     return Optional.ofNullable(failure);
   }
 
+  /** Why a new run is to take the job's place, if one is. */
+  Optional<String> replacement() {
+    return replacement;
+  }
+
   void close() {
     needed.close();
-    List.of(notice, lastAnswers, ownWait, stewardWait, cohortWait, repeat)
+    List.of(notice, lastAnswers, ownWait, stewardWait, cohortWait, fallbackWait, repeat)
         .forEach(Countdown::reset);
   }
 }

@@ -382,7 +382,9 @@ public final class Sites {
       } else if (message.hasConsent()) {
         jobs.answered(site, message.getConsent());
       } else if (message.hasCatalogue()) {
-        catalogues.put(site, message.getCatalogue().toBuilder().clearRemarks().build());
+        catalogues.put(
+            site, message.getCatalogue().toBuilder().clearRemarks().clearLimits().build());
+        plans.survey.told(site, message.getCatalogue());
         remarks.heard(site, message.getCatalogue().getRemarksList());
       } else if (message.hasCheckAnswer()) {
         plans.survey.answered(site, message.getCheckAnswer());

@@ -2,6 +2,7 @@ package io.tributary.coordinator.internal.sites;
 
 import com.google.protobuf.ByteString;
 import io.tributary.common.analysis.AnalysisFormat;
+import io.tributary.common.base.FineTuningDefaults.NewDefault.Release;
 import io.tributary.common.base.PyTorchDescription;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.exchange.Exchanges;
@@ -38,6 +39,19 @@ public record SiteVersion(List<String> capabilities) {
   /** Whether it is the release b11c14c. */
   public boolean isFirstRelease() {
     return capabilities.contains(Caller.ONLY_TASK_JOBS);
+  }
+
+  /**
+   * Returns the release of a site that tells no limits, by the capabilities that came after each.
+   */
+  public Release release() {
+    return !capabilities.contains(Caller.STUDIES)
+        ? Release.E71CF6D4
+        : !capabilities.contains(Caller.SOLVED_HEADS)
+            ? Release.D3DFAFFE
+            : !capabilities.contains(Caller.TABLES_2)
+                ? Release.F0BE87FC
+                : !capabilities.contains(Caller.TABLES_3) ? Release.E80562DA : Release.FAA16011;
   }
 
   /** A capability, the jobs that need it, and its name for people. */

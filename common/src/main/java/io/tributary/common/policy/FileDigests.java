@@ -1,8 +1,9 @@
-package io.tributary.client.internal.consent;
+package io.tributary.common.policy;
 
 import io.tributary.common.algorithm.UpdateRules;
 import io.tributary.common.base.BalancedRounds;
 import io.tributary.common.base.Submission;
+import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
@@ -11,7 +12,6 @@ import io.tributary.common.older.StatedTimes;
 import io.tributary.common.older.marks.StatedMarks;
 import io.tributary.common.program.Trait;
 import io.tributary.common.store.Sha256;
-import io.tributary.training.jobs.JobFiles;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -24,6 +24,9 @@ import java.util.stream.Stream;
  * ask no more of this one.
  */
 public final class FileDigests {
+  /** The cohort where neither job nor caller knows the sites. */
+  public static final int DEFAULT_SITES = 2;
+
   private FileDigests() {}
 
   /** Returns the digest that {@code client explain} prints. */
@@ -31,8 +34,20 @@ public final class FileDigests {
     return Sha256.hex(bytes(job));
   }
 
-  static byte[] bytes(JobSpec job) {
+  public static byte[] bytes(JobSpec job) {
     return JobStudy.without(StatedTimes.unmarked(job)).toJson();
+  }
+
+  /** Returns each digest by which a pin or an approval can name a job. */
+  public static List<String> naming(JobSpec job) {
+    return Stream.concat(
+            Stream.of(Sha256.hex(JobStudy.without(job).toJson()), of(job)), covering(job).stream())
+        .toList();
+  }
+
+  /** Of the job's {@code model} block. */
+  public static String ofModel(JobSpec job) {
+    return Sha256.hex(ConfigReader.toCanonicalJson(job.model()));
   }
 
   /** Returns the digests of the files without a cohort that cover a job. */
@@ -42,7 +57,7 @@ public final class FileDigests {
         || !offered.namedSites().isEmpty()) {
       return List.of();
     }
-    int fewest = offered.masksUpdates() ? PrivacyRules.FEWEST_MEMBERS : JobFiles.DEFAULT_SITES;
+    int fewest = offered.masksUpdates() ? PrivacyRules.FEWEST_MEMBERS : DEFAULT_SITES;
     int quorum = offered.round().quorum();
     List<JobSpec> files = new ArrayList<>();
     withSites(offered, Math.max(fewest, quorum), quorum).ifPresent(files::add);
