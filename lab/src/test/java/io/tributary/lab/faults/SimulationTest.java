@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 @Tag("sized")
 class SimulationTest {
   /**
-   * The slow tests play so many schedules, the quick ones a tenth, and the repeats ten times as
+   * The slow tests play so many schedules, the quick ones a tenth, and the heavy ones ten times as
    * many.
    */
   private static final long SCHEDULES = Long.getLong("tributary.schedules", 1_000);
