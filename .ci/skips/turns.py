@@ -175,13 +175,16 @@ def balance(tests: list[Test], directory: Path) -> None:
     print("The turns' seconds of processor time:", *(f"{load:.0f}" for load in loads.values()))
 
 
+def main(command: str = "", *words: str) -> None:
+    if command == "choose" and len(words) == 4:
+        choose(read_tests(Path(words[0])), words[1], Path(words[2]), Path(words[3]))
+    elif command == "remember" and len(words) == 2:
+        remember(Path(words[0]), Path(words[1]))
+    elif command == "balance" and len(words) == 2:
+        balance(read_tests(Path(words[0])), Path(words[1]))
+    else:
+        sys.exit(__doc__)
+
+
 if __name__ == "__main__":
-    match sys.argv[1:]:
-        case ["choose", listed, part, directory, failed]:
-            choose(read_tests(Path(listed)), part, Path(directory), Path(failed))
-        case ["remember", directory, failed]:
-            remember(Path(directory), Path(failed))
-        case ["balance", listed, directory]:
-            balance(read_tests(Path(listed)), Path(directory))
-        case _:
-            sys.exit(__doc__)
+    main(*sys.argv[1:])

@@ -110,8 +110,6 @@ def main(mode: str, distribution: str, *words: str) -> int:
 
 
 if __name__ == "__main__":
-    match sys.argv[1:]:
-        case ["record", _, _] | ["check", _, _, _, *_]:
-            sys.exit(main(*sys.argv[1:]))
-        case _:
-            sys.exit(__doc__)
+    arguments = sys.argv[1:]
+    valid = len(arguments) == 3 if arguments[:1] == ["record"] else arguments[:1] == ["check"] and len(arguments) > 3
+    sys.exit(main(*arguments) if valid else __doc__)

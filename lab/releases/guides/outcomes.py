@@ -14,7 +14,7 @@ class Outcome(NamedTuple):
 def observe(state: str, rounds: Path) -> Outcome:
     records = [json.loads(line) for line in rounds.read_text().splitlines()] if rounds.exists() else []
     contributors = {site["site"] for record in records for site in record["sites"] if site["state"] == "folded"}
-    last = next((record["heldOut"] for record in reversed(records) if "heldOut" in record), {})
+    last: dict[str, Any] = next((record["heldOut"] for record in reversed(records) if "heldOut" in record), {})
     scores = [f"{part.get('site', 'all')}/{name}" for part in [last, *last.get("sites", [])] for name in names(part)]
     return Outcome(state, sorted(contributors), sorted(scores))
 

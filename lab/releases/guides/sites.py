@@ -1,4 +1,6 @@
 """Plays one job at real sites, of which one may come late and one may be lost."""
+from __future__ import annotations
+
 import json
 import shutil
 import signal

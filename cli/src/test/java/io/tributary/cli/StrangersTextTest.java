@@ -98,8 +98,9 @@ class StrangersTextTest {
   @Tag("slow")
   void nothingElseDecidesWhatIsSeen() throws IOException {
     Pattern own = Pattern.compile("isISOControl|\\\\p\\{C|Character\\.FORMAT");
-    try (Stream<Path> modules =
-        Stream.concat(Files.list(Path.of("..")), Files.list(Path.of("../packaging")))) {
+    try (Stream<Path> top = Files.list(Path.of(".."));
+        Stream<Path> packaging = Files.list(Path.of("../packaging"))) {
+      Stream<Path> modules = Stream.concat(top, packaging);
       for (Path module : modules.filter(each -> Files.exists(each.resolve("pom.xml"))).toList()) {
         Path sources = module.resolve("src/main/java");
         if (module.endsWith("examples") || !Files.exists(sources)) {

@@ -63,8 +63,9 @@ class MutualImportsTest {
   /** Returns the text of each module's main files, by the names of their classes. */
   private static Map<String, String> mainSources() throws IOException {
     Map<String, String> sources = new HashMap<>();
-    try (Stream<Path> modules =
-        Stream.concat(Files.list(Path.of("..")), Files.list(Path.of("../packaging")))) {
+    try (Stream<Path> top = Files.list(Path.of(".."));
+        Stream<Path> packaging = Files.list(Path.of("../packaging"))) {
+      Stream<Path> modules = Stream.concat(top, packaging);
       for (Path root :
           modules.map(each -> each.resolve("src/main/java")).filter(Files::isDirectory).toList()) {
         try (Stream<Path> files = Files.walk(root)) {
