@@ -60,13 +60,13 @@ final class OracleCase {
   private final float[] weights;
   private final float[] gradient;
 
-  OracleCase(JobSpec job, BackendKind backend) {
+  OracleCase(JobSpec job, BackendKind backend, long seed) {
     this.backend = backend;
     this.job = job;
     this.config = (TransformerConfig) job.modelConfig();
     this.weights = InitialWeights.create(config.layout(), 1);
     this.gradient = new float[weights.length];
-    SplittableRandom random = new SplittableRandom(2);
+    SplittableRandom random = new SplittableRandom(seed);
     for (int i = 0; i < weights.length; i++) {
       weights[i] += random.nextFloat(-0.01f, 0.01f);
     }
