@@ -18,6 +18,8 @@ import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
+import io.tributary.coordinator.store.CoordinatorHome;
+import io.tributary.coordinator.store.StoredFallbacks;
 import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.table.TableEngine;
 import java.io.IOException;
@@ -205,6 +207,35 @@ class SmallSitesJobTest extends Consortium {
     startCoordinator();
     assertThat(shown(masked.replace('.', '-')).job().state()).isEqualTo("stopped");
     assertThat(ledger.log(masked, 0, 1)).hasSize(1);
+  }
+
+  @Test
+  void aCrashBetweenTheLedgerAndTheFilesOfAReplacedRunLosesNeither() {
+    beginWithTwoLargeSitesAndSmallC();
+    until(() -> ledger.head(row().runId()).isPresent());
+    JobRow masked = row();
+    leave("c");
+    core.suspend("test");
+    time.advance(0);
+    JobSpec plain = new StoredFallbacks(directory).unmasked(masked).orElseThrow().spec();
+    ledger.replaceRun(
+        masked.runId(),
+        "replaced",
+        new JobRow(
+            "job.00000001",
+            "job",
+            plain,
+            JobState.QUEUED,
+            "",
+            masked.pseudonymKey(),
+            masked.submittedAt()));
+
+    startCoordinator();
+    completes("job");
+
+    assertThat(trainedBy("job")).containsExactly("a", "b");
+    assertThat(CoordinatorHome.job(directory, masked.runId().replace('.', '-')).models())
+        .isNotEmptyDirectory();
   }
 
   @Test

@@ -6,7 +6,7 @@ import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.coordinator.CoordinatorConfig;
-import io.tributary.coordinator.internal.sites.KeptLimits;
+import io.tributary.coordinator.internal.sites.KeptBySite;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.JobRounds;
@@ -58,8 +58,8 @@ final class HomeCopy {
           "page-people",
           "fallbacks",
           StoredHistories.DIRECTORY,
-          KeptLimits.DIRECTORY,
-          "site-versions");
+          KeptBySite.LIMITS,
+          KeptBySite.VERSIONS);
 
   /** The copy lacks something: the coordinator was faster, or its home is damaged. */
   static final class IncompleteException extends IOException {
@@ -108,8 +108,7 @@ final class HomeCopy {
             home.resolve(name),
             copy.resolve(name),
             file ->
-                name.equals("ejected")
-                    || name.equals("site-versions")
+                List.of("ejected", KeptBySite.VERSIONS, KeptBySite.LIMITS).contains(name)
                     || !file.toString().endsWith(".part"));
       }
       new UnconfirmedJobs(copy, ledger).markAll();

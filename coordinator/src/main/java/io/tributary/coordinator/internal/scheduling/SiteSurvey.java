@@ -13,6 +13,7 @@ import io.tributary.common.wire.v1.Catalogue;
 import io.tributary.common.wire.v1.CheckAnswer;
 import io.tributary.common.wire.v1.CheckRequest;
 import io.tributary.common.wire.v1.Envelope;
+import io.tributary.common.wire.v1.SiteLimits;
 import io.tributary.coordinator.internal.planning.Answers;
 import io.tributary.coordinator.internal.planning.Facts;
 import io.tributary.coordinator.internal.planning.Plan;
@@ -20,9 +21,8 @@ import io.tributary.coordinator.internal.planning.Planner;
 import io.tributary.coordinator.internal.planning.SiteAnswer;
 import io.tributary.coordinator.internal.planning.Willingness;
 import io.tributary.coordinator.internal.sites.ConnectedSites;
-import io.tributary.coordinator.internal.sites.KeptLimits;
+import io.tributary.coordinator.internal.sites.KeptBySite;
 import io.tributary.coordinator.internal.sites.SiteVersion;
-import io.tributary.coordinator.internal.sites.SiteVersions;
 import io.tributary.coordinator.job.Timer;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.Ledger;
@@ -60,8 +60,8 @@ final class SiteSurvey {
   private final ConnectedSites connected;
   private final ActiveJobs jobs;
   private final Timer timer;
-  private final SiteVersions versions;
-  private final KeptLimits limits;
+  private final KeptBySite<SiteVersion> versions;
+  private final KeptBySite<SiteLimits> limits;
   private final Map<Long, Poll> polls = new HashMap<>();
   private long lastPoll;
 
@@ -71,13 +71,13 @@ final class SiteSurvey {
     this.connected = connected;
     this.jobs = jobs;
     this.timer = timer;
-    this.versions = new SiteVersions(home);
-    this.limits = new KeptLimits(home);
+    this.versions = KeptBySite.versions(home);
+    this.limits = KeptBySite.limits(home);
   }
 
   void connected(SiteName site, List<String> capabilities) {
     if (membership.isDeployed()) {
-      versions.keep(site, capabilities);
+      versions.keep(site, Optional.of(new SiteVersion(capabilities)));
     }
   }
 
