@@ -20,6 +20,9 @@ public record SummedScores(double loss, long examples, long scored, AnswerSums a
   /** That of a site in the record of such a validation. */
   public static final String STATE = "summed";
 
+  /** The reason in such a record. */
+  public static final String REASON = "summed by secure aggregation";
+
   private static final int SUMS_OF_A_NUMBER = 3;
 
   /** Each bin of log-odds has whether its scores differ, and two counts. */

@@ -53,7 +53,7 @@ public record PlanNote(
     FALLBACK_FOR_APPROVAL,
     @JsonProperty("fallback-for-small-sites")
     FALLBACK_FOR_SMALL_SITES,
-    /** Another release wrote it, and only its reason can be shown. */
+    /** Only its reason can be shown, as for a note that another release wrote. */
     @JsonEnumDefaultValue
     @JsonProperty("other")
     OTHER

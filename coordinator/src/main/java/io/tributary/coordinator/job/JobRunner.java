@@ -620,6 +620,7 @@ public final class JobRunner {
   /** The round in work or the last one, as people count: without the exchanges of a solved head. */
   private int jobRound() {
     return stageInWork()
+        .filter(any -> state != ShownState.COMPLETED)
         .map(Stage::round)
         .or(() -> head.map(model -> model.next().roundsDone()))
         .orElse(0);

@@ -301,7 +301,7 @@ final class RoundHistory {
           new HeldOutLoss(total.loss(), total.examples()).loss(),
           total.loss(),
           total.examples(),
-          "summed by secure aggregation",
+          SummedScores.REASON,
           sites,
           classes.scores(total.answers(), total.scored(), null),
           null,

@@ -2,6 +2,7 @@ package io.tributary.coordinator.job;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.tributary.common.exchange.SummedScores;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.Statistics;
 import io.tributary.common.job.TaskJobs;
@@ -264,7 +265,10 @@ public record RoundRecord(
       this(loss, lossTotal, exampleCount, reason, sites, scores, statistics, null, null);
     }
 
-    /** Earlier releases stored a bounded loss. The sites' reports beside it give the true one. */
+    /**
+     * Earlier releases stored a bounded loss. The sites' reports beside it give the true one,
+     * unless it is a masked total, which also has sites that do not report.
+     */
     public HeldOut {
       double total = 0;
       long count = 0;
@@ -274,7 +278,10 @@ public record RoundRecord(
           count += site.exampleCount();
         }
       }
-      if (loss != null && count > 0 && Math.abs(total / count - loss) > 1e-9 * loss) {
+      if (loss != null
+          && !SummedScores.REASON.equals(reason)
+          && count > 0
+          && Math.abs(total / count - loss) > 1e-9 * loss) {
         loss = total / count;
         lossTotal = total;
         exampleCount = count;

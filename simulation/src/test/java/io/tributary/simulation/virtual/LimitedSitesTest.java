@@ -119,6 +119,17 @@ class LimitedSitesTest extends Consortium {
   }
 
   @Test
+  void soDoesOneThatAnswersThePlanTooLate() throws IOException {
+    policyOfD = SitePolicy.builder().maxRounds(10).build();
+    passes = passes.and((site, message) -> !site.equals("d") || !message.hasCheckAnswer());
+
+    submit(file(""), 4);
+    completes("job");
+
+    assertThat(trainedBy("job")).containsExactly("a", "b", "c", "d");
+  }
+
+  @Test
   void limitsThatAllowTodaysJobChangeNothing() throws IOException {
     policyOfD = SitePolicy.builder().maxRounds(20).jobs(List.of("j*", "0".repeat(64))).build();
 
@@ -166,13 +177,13 @@ class LimitedSitesTest extends Consortium {
     assertThat(row().spec().rounds()).isEqualTo(of030 ? 5 : 20);
   }
 
-  /** Books two hours at each site once the job has so many rounds. */
+  /** Books two hours at each site once the job has so many rounds, and at d two rounds sooner. */
   private void useUpHoursAfter(int rounds, String keys) throws IOException {
     policyOfD = SitePolicy.builder().maxHours(1.0).build();
     policyOfOthers = policyOfD;
     submit(file(keys), 4);
-    until(() -> ledger.models(row().runId()).size() > rounds);
-    for (String site : SITES.subList(0, 4)) {
+    for (String site : List.of("d", "a", "b", "c")) {
+      until(() -> ledger.models(row().runId()).size() > rounds - (site.equals("d") ? 2 : 0));
       Files.writeString(
           directory.resolve(site).resolve("jobs/" + row().jobDigest().hex() + ".used"),
           "{\"millis\":7200000,\"updates\":" + rounds + "}");
@@ -189,6 +200,7 @@ class LimitedSitesTest extends Consortium {
     assertThat(row().reason())
         .startsWith("it ends after 10 of 20 rounds, because policy.max-hours");
     assertThat(trainedBy("job")).containsExactly("a", "b", "c", "d");
+    assertThat(shown("job").status().round()).isEqualTo(10);
     assertThat(directory.resolve("d/finished").resolve(row().runId())).isDirectory();
   }
 

@@ -202,7 +202,8 @@ class SmallSitesJobTest extends Consortium {
     assertThat(trainedBy("job")).containsExactly("a", "b");
     assertThat(scoredAlone()).containsExactly("a", "b");
     assertThat(ended.join().outcome()).isEqualTo("completed");
-    assertThat(notes("job")).contains("without sites that have too few rows");
+    assertThat(notes("job"))
+        .contains("without sites that have too few rows", "The first run, " + masked);
     // The sites hold entries of the first run's log, so the coordinator must keep it.
     startCoordinator();
     assertThat(shown(masked.replace('.', '-')).job().state()).isEqualTo("stopped");
@@ -275,6 +276,10 @@ class SmallSitesJobTest extends Consortium {
     assertThat(said)
         .filteredOn(message -> message.getEvaluationReport().getAnswerCountsCount() > 0)
         .hasSameSizeAs(scoredAlone());
+    RoundRecord.HeldOut total = shown("job").status().history().get(1).heldOut();
+    assertThat(total.exampleCount())
+        .as("the small sites count too")
+        .isEqualTo(total.scores().examples());
   }
 
   @Test

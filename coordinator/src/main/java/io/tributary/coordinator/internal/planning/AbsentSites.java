@@ -20,9 +20,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Answers for the sites that are away, by the limits that they last told. A site may allow a job by
- * its name, which it does not tell. So an objection counts only where another version of the job
- * has none.
+ * Answers for the sites that are away or silent, by the limits that they last told. A site may
+ * allow a job by its name, which it does not tell. So an objection counts only where another
+ * version of the job has none.
  */
 final class AbsentSites {
   enum Objection {
@@ -46,8 +46,17 @@ final class AbsentSites {
     this.submitted = submitted;
     this.sites =
         facts.sites().stream()
-            .filter(site -> site.isAway() && site.presence() != Facts.Presence.AWAY_SINCE_UPGRADE)
+            .filter(
+                site ->
+                    site.isAway()
+                        ? site.presence() != Facts.Presence.AWAY_SINCE_UPGRADE
+                        : site.limits().isPresent() && isSilent(site, facts))
             .toList();
+  }
+
+  private static boolean isSilent(Facts.Site site, Facts facts) {
+    return facts.answers().values().stream()
+        .anyMatch(answers -> answers.sites(Willingness.SILENT::equals).contains(site.name()));
   }
 
   /** Whether a fallback removes some site's objection, and adds none. */

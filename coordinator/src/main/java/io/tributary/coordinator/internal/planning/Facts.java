@@ -39,7 +39,7 @@ public record Facts(
   /**
    * A site without a version has no say in the job's defaults.
    *
-   * @param limits as it last told them; they count only while it is away
+   * @param limits as it last told them; they count only while it cannot be asked
    */
   public record Site(
       String name,

@@ -332,6 +332,17 @@ final class ActiveJobs {
         }
       }
       if (message.hasFarewell()) {
+        if (message.getFarewell().getCompleted()) {
+          // A site that has left the job lacks the log's end, against which it holds the model.
+          ledger
+              .job(row.runId())
+              .flatMap(closed::newestEntry)
+              .ifPresent(
+                  entry ->
+                      ledger.contributors(row.runId()).stream()
+                          .filter(this::isDeclinedBy)
+                          .forEach(site -> sites.send(site, entry)));
+        }
         closed.tellEnded(told, message);
       } else {
         told.forEach(site -> sites.send(site, message));

@@ -110,7 +110,7 @@ public final class ClosedJobs {
     announcedOf = -1;
   }
 
-  private Optional<Envelope> newestEntry(JobRow job) {
+  Optional<Envelope> newestEntry(JobRow job) {
     return ledger
         .head(job.runId())
         .flatMap(head -> answers.entries(job.runId(), head.round(), 1))

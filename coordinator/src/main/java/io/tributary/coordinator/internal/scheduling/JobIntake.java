@@ -7,6 +7,7 @@ import io.tributary.common.algorithm.Custom;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.history.PlanNote;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.TaskJobs;
 import io.tributary.common.job.internal.ValidationJob;
@@ -144,7 +145,15 @@ record JobIntake(
         row,
         new Submission(row.spec(), List.of(), stored.of(masked).openKeys(), stored.stated(masked)));
     stored.keepStatedTimes(row, stored.statedTimes(masked));
-    stored.keepNotes(row.runId(), plan.notes());
+    PlanNote begunAgain =
+        PlanNote.of(
+            PlanNote.Kind.OTHER,
+            List.of(),
+            List.of(),
+            "The first run, %s, was stopped: %s.".formatted(masked.runId(), reason),
+            null);
+    stored.keepNotes(
+        row.runId(), Stream.concat(Stream.of(begunAgain), plan.notes().stream()).toList());
     new JobHistories(ledger, home).keepStart(row);
     ledger.replaceRun(masked.runId(), reason, row);
     ledger.submitter(masked.runId()).ifPresent(name -> ledger.keepSubmitter(row.runId(), name));

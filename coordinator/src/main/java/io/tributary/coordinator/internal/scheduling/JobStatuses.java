@@ -120,6 +120,11 @@ final class JobStatuses {
     lastStatuses.put(job.runId(), job.runner().status());
   }
 
+  /** The last status has the name that another run has taken. */
+  void replaced(JobRow row) {
+    lastStatuses.remove(row.runId());
+  }
+
   void ended(JobRow row, JobSummary summary) {
     summaries.put(row.runId(), summary);
   }
@@ -176,7 +181,11 @@ final class JobStatuses {
     if (job.cause().isPresent() && !job.runner().done().isDone()) {
       status = Kinds.with(status, "waiting", job.siteWait().waiting().orElse(null));
       // An opening says more itself: who is missing, and who refuses.
-      status = job.runner().isOpening() ? status : Kinds.with(status, "reason", job.cause().get());
+      String reason =
+          !job.runner().isOpening()
+              ? job.cause().get()
+              : status.reason() == null ? null : status.reason() + job.siteWait().advice();
+      status = Kinds.with(status, "reason", reason);
     }
     return job.isParked() || job.runner().sites().absence().isPresent()
         ? withConnections(status)

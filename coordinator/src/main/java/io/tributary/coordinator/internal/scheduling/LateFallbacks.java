@@ -57,7 +57,7 @@ final class LateFallbacks {
         .filter(any -> !mayHaveOpenedTotals())
         .map(
             sites ->
-                "secure aggregation lacks %s, and has opened no total yet, so a new run goes on without it at %s"
+                "secure aggregation lacks %s, and has opened no total of rows yet, so the job begins again without secure aggregation at %s"
                     .formatted(Attendance.names(lost(attendance)), Attendance.names(sites)));
   }
 
@@ -67,7 +67,7 @@ final class LateFallbacks {
         .filter(any -> mayHaveOpenedTotals())
         .map(
             sites ->
-                ". The rows of %s are in totals that were opened, so exact sums of the others could show them. Wait for it, or use differential privacy. To accept that risk: `tributary job clone %s --name NEW --set 'sites=%s'`"
+                ". The rows of %s are in totals that were opened, so exact sums of the others could show them. Wait for it, or use differential privacy. To accept that risk, stop this job, and run `tributary job clone %s --name NEW --set 'sites=%s' --config FILE`"
                     .formatted(Attendance.names(lost(attendance)), job.name(), sites))
         .orElse("");
   }

@@ -475,6 +475,7 @@ public final class ServedJobs implements Jobs {
     }
     LOG.warn("job={} {}", next.name(), why);
     Optional.ofNullable(ends.remove(masked.runId())).ifPresent(end -> ends.put(next.runId(), end));
+    statuses.replaced(masked);
     announce(row(masked.runId()));
     clearAway(row(masked.runId()));
     if (suspending) {

@@ -266,7 +266,7 @@ final class SiteWait {
     if (told.containsAll(lost) && !uninvited) {
       return;
     }
-    String awaited = attendance.awaited() + fallbacks.advice(attendance);
+    String awaited = attendance.awaited() + advice();
     Long last = toldAtMillis.get(awaited);
     long quietMillis = last == null ? 0 : last + REPEAT_MILLIS - timer.nowMillis();
     repeat.reset();
@@ -315,7 +315,7 @@ final class SiteWait {
             .formatted(
                 JobRow.STRANDED,
                 after,
-                attendance.failure() + fallbacks.advice(attendance),
+                attendance.failure() + advice(),
                 job.name(),
                 job.spec().protectsRecords()
                     ? ". `tributary job stop` frees the privacy budget that this one has reserved"
@@ -342,7 +342,7 @@ final class SiteWait {
       return Optional.of(
           attendance.outlook() == Outlook.FAILS
               ? attendance.failure()
-              : "waits for " + attendance.awaited() + fallbacks.advice(attendance));
+              : "waits for " + attendance.awaited() + advice());
     }
     if (heldFor.isPresent()) {
       return heldFor;
@@ -379,6 +379,11 @@ final class SiteWait {
   /** Why the job was ended here, if it was. */
   Optional<String> failure() {
     return Optional.ofNullable(failure);
+  }
+
+  /** See {@link LateFallbacks#advice}. */
+  String advice() {
+    return fallbacks.advice(attendance);
   }
 
   /** Why a new run is to take the job's place, if one is. */
