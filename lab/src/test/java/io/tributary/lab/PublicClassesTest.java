@@ -35,7 +35,7 @@ class PublicClassesTest {
 
   /** The lines of a file in {@code bom}, without its comments. */
   static List<String> lines(String file) throws IOException {
-    return Files.readAllLines(Path.of("../bom", file)).stream()
+    return Files.readAllLines(Path.of("../packaging/bom", file)).stream()
         .filter(line -> !line.startsWith("#"))
         .toList();
   }
