@@ -90,7 +90,7 @@
   <build>
     <resources>
       <resource>
-        <directory>..</directory>
+        <directory>../..</directory>
         <targetPath>META-INF</targetPath>
         <includes>
           <include>LICENSE</include>

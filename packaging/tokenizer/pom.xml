@@ -23,7 +23,7 @@
         <filtering>true</filtering>
       </resource>
       <resource>
-        <directory>..</directory>
+        <directory>../..</directory>
         <targetPath>META-INF</targetPath>
         <includes>
           <include>LICENSE</include>
