@@ -21,7 +21,9 @@ public enum Disclosure {
   NOISY_HEAD_SUMS(
       "Solving a last layer under differential privacy sends sums with noise: the counts of the classes, the mean and spread of the records' vectors, gradients and errors."),
   POOLED_COUNTS(
-      "With privacy.least-cell, the persons of each class and value, and the validation scores, leave only in masked sums. A site tells the size of its validation set, and for a numeric label its first loss. A site without a steward also tells its own scores, if it would take the same job without secure aggregation."),
+      "With privacy.least-cell, the persons of each class and value, and the validation scores, leave only in masked sums. A site tells the size of its validation set, and for a numeric label its first loss."),
+  OWN_SCORES(
+      "With privacy.least-cell, a site without a steward also tells its own scores, if it would take the same job without secure aggregation."),
   ANALYSIS_SUMS("An analysis sends exact counts and sums, and boosted trees send histograms."),
   STATISTICS(
       "A statistics job sends each column's exact counts, histogram and sums, without noise or secure aggregation."),
@@ -47,8 +49,9 @@ public enum Disclosure {
   NAMES("With policy.list-names, a site lists the names of its data sets and columns."),
   PROGRESS(
       "While it works, a site reports its progress in records or steps. It also sends its release, its home's random id, and under secure aggregation its public key and its part in opening each sum."),
-  REMARKS(
-      "A site reports its steward's decisions with their reasons. So that a job can be planned while it is away, it also tells its limits of rounds and bytes, the digests that it has pinned or approved, and whether it gives exact sums of a table."),
+  REMARKS("A site reports its steward's decisions with their reasons."),
+  LIMITS(
+      "So that a job can be planned while a site is away, it tells its limits of rounds and bytes, the digests that it has pinned or approved, and whether it gives exact sums of a table."),
   SEED("A site reports whether it has overridden the seed of its own trainer.");
 
   private final String text;
@@ -80,7 +83,7 @@ public enum Disclosure {
   /** Returns what may leave outside of a job's rounds. */
   public static List<Disclosure> outsideRounds(boolean noisy) {
     return noisy
-        ? List.of(CHECK, RECORD_COUNT, LABELS, NAMES, PROGRESS, REMARKS, SEED)
+        ? List.of(CHECK, RECORD_COUNT, LABELS, NAMES, PROGRESS, REMARKS, LIMITS, SEED)
         : List.of(
             CHECK,
             CHECK_COUNTS,
@@ -91,6 +94,7 @@ public enum Disclosure {
             NAMES,
             PROGRESS,
             REMARKS,
+            LIMITS,
             SEED);
   }
 
@@ -102,7 +106,7 @@ public enum Disclosure {
     return Stream.of(
             uploads,
             Trait.POOLED_CELLS.holdsFor(job)
-                ? List.of(POOLED_COUNTS)
+                ? List.of(POOLED_COUNTS, OWN_SCORES)
                 : job.analysis() == null ? ofValidation(noisy, true) : List.<Disclosure>of(),
             outsideRounds(noisy))
         .flatMap(List::stream)

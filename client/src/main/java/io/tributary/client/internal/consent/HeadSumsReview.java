@@ -18,7 +18,9 @@ public final class HeadSumsReview {
     boolean noisy = sums.payload().hasNoise();
     return List.of(
         Disclosure.of(sums.payload()).text()
-            + (Trait.POOLED_CELLS.holdsFor(job) ? " " + Disclosure.POOLED_COUNTS.text() : ""),
+            + (Trait.POOLED_CELLS.holdsFor(job)
+                ? " " + Disclosure.POOLED_COUNTS.text() + " " + Disclosure.OWN_SCORES.text()
+                : ""),
         String.format(
             Locale.ROOT,
             "These %s sums leave in each of %s%,d exchanges, with up to %,d bytes each.",
