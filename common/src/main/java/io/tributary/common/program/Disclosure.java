@@ -83,7 +83,7 @@ public enum Disclosure {
   /** Returns what may leave outside of a job's rounds. */
   public static List<Disclosure> outsideRounds(boolean noisy) {
     return noisy
-        ? List.of(CHECK, RECORD_COUNT, LABELS, NAMES, PROGRESS, REMARKS, LIMITS, SEED)
+        ? List.of(CHECK, RECORD_COUNT, LABELS, NAMES, PROGRESS, REMARKS, SEED, LIMITS)
         : List.of(
             CHECK,
             CHECK_COUNTS,
@@ -94,11 +94,14 @@ public enum Disclosure {
             NAMES,
             PROGRESS,
             REMARKS,
-            LIMITS,
-            SEED);
+            SEED,
+            LIMITS);
   }
 
-  /** Returns all that a job which trains a model may send, whatever the sites' policies. */
+  /**
+   * Returns all that a job which trains a model may send, whatever the sites' policies. Scripts
+   * read this list, so new names go at its end.
+   */
   public static List<Disclosure> ofTraining(JobSpec job) {
     boolean noisy = job.protectsRecords();
     List<Disclosure> uploads =
@@ -106,9 +109,10 @@ public enum Disclosure {
     return Stream.of(
             uploads,
             Trait.POOLED_CELLS.holdsFor(job)
-                ? List.of(POOLED_COUNTS, OWN_SCORES)
+                ? List.of(POOLED_COUNTS)
                 : job.analysis() == null ? ofValidation(noisy, true) : List.<Disclosure>of(),
-            outsideRounds(noisy))
+            outsideRounds(noisy),
+            Trait.POOLED_CELLS.holdsFor(job) ? List.of(OWN_SCORES) : List.<Disclosure>of())
         .flatMap(List::stream)
         .filter(each -> each != COMMON_VALUES || SiteValues.mayEnter(job))
         .toList();
