@@ -45,7 +45,7 @@ public final class FileDigests {
         .toList();
   }
 
-  /** Of the job's {@code model} block. */
+  /** Returns the digest of the job's {@code model} block, which {@code policy.models} may pin. */
   public static String ofModel(JobSpec job) {
     return Sha256.hex(ConfigReader.toCanonicalJson(job.model()));
   }

@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  */
 public record ToldLimits(SiteDatasets datasets, @Nullable Path home)
     implements Supplier<SiteLimits> {
-  /** Of each of the three kinds, so that they fit into one frame with the catalogue. */
+  /** Bounds approvals, pinned jobs and pinned models each, so that the message fits one frame. */
   private static final int MAX_DIGESTS = 192;
 
   @Override
