@@ -5,6 +5,7 @@ import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.internal.files.DataErrors;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
@@ -20,6 +21,10 @@ final class ChatColumnNames {
 
   static final List<String> COMPLETIONS =
       List.of("completion", "output", "response", "answer", "query", "sql");
+
+  /** The columns of the preferred answer in a file of preferences, with those of the other one. */
+  static final Map<String, String> PREFERENCES =
+      Map.of("chosen", "rejected", "preferred_output", "non_preferred_output");
 
   private static final List<String> CONTEXTS = List.of("input", "context");
 
@@ -39,17 +44,49 @@ final class ChatColumnNames {
       return Optional.of(
           new ChatColumns(stated.messages(), stated.prompt(), stated.completion(), ofSystem));
     }
-    if (first.apply(LISTS) != null) {
-      return Optional.of(new ChatColumns(first.apply(LISTS), null, null, ofSystem));
+    String list = first.apply(LISTS);
+    String completion = first.apply(COMPLETIONS);
+    String chosen = completion == null ? chosen(known).orElse(null) : null;
+    if (chosen != null && (list != null || first.apply(PROMPTS) == null)) {
+      // Without a column for it, the prompt is the beginning that both answers share.
+      return Optional.of(
+          new ChatColumns(
+              null,
+              List.of(Objects.requireNonNullElse(list, PREFERENCES.get(chosen))),
+              chosen,
+              ofSystem));
     }
-    if (first.apply(PROMPTS) == null || first.apply(COMPLETIONS) == null) {
+    if (list != null) {
+      return Optional.of(new ChatColumns(list, null, null, ofSystem));
+    }
+    if (first.apply(PROMPTS) == null || (completion == null && chosen == null)) {
       return Optional.empty();
     }
     List<String> parts =
         Stream.concat(Stream.of(first.apply(PROMPTS)), CONTEXTS.stream().filter(known::contains))
             .distinct()
             .toList();
-    return Optional.of(new ChatColumns(null, parts, first.apply(COMPLETIONS), ofSystem));
+    return Optional.of(
+        new ChatColumns(null, parts, completion != null ? completion : chosen, ofSystem));
+  }
+
+  private static Optional<String> chosen(Vocabulary names) {
+    return PREFERENCES.entrySet().stream()
+        .filter(pair -> names.contains(pair.getKey()) && names.contains(pair.getValue()))
+        .map(Map.Entry::getKey)
+        .min(String::compareTo);
+  }
+
+  /** Whether these are a preference's two answers, each of which begins with the prompt. */
+  static boolean lacksPrompt(ChatColumns columns) {
+    return columns.prompt().get(0).equals(PREFERENCES.get(columns.completion()));
+  }
+
+  /** Returns the column of the rejected answer, if these columns are those of a preference. */
+  static Optional<String> rejected(ChatColumns columns, Collection<String> names) {
+    return Optional.ofNullable(columns.completion())
+        .map(PREFERENCES::get)
+        .filter(Vocabulary.ofNames(names)::contains);
   }
 
   static List<String> names(ChatColumns stated) {
@@ -62,8 +99,9 @@ final class ChatColumnNames {
 
   /** Says which columns are the prompt and the answer, and which are not read. */
   static String roles(ChatColumns columns, List<String> unread) {
-    return (columns.messages() != null
-            ? "the conversation is in " + columns.messages()
+    return (columns.messages() != null || lacksPrompt(columns)
+            ? "the conversation is in "
+                + Objects.requireNonNullElse(columns.messages(), columns.completion())
             : "the prompt is in %s, and the answer in %s"
                 .formatted(String.join(" and ", columns.prompt()), columns.completion()))
         + (columns.system() == null ? "" : "; the system message is in " + columns.system())

@@ -26,6 +26,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -43,7 +44,7 @@ public final class ConversationFiles {
   private static final int SAMPLED_ROWS = 20;
   private static final Pattern JSON_ARRAY = Pattern.compile("[^\\[{]{0,20}\\[\\s*\\{");
   private static final Pattern CHAT_KEY =
-      Pattern.compile("\"(messages|conversations|instruction|completion)\"\\s*:");
+      Pattern.compile("\"(messages|conversations|instruction|completion|preferred_output)\"\\s*:");
 
   /** Ends a reading early. */
   private static final class Verdict extends IOException {
@@ -112,7 +113,11 @@ public final class ConversationFiles {
       }
       // Opening a table as rows takes a pass over all of it.
       if (!BinaryTables.endings().contains(FileFormats.ending(file))
-          && Stream.concat(ChatColumnNames.LISTS.stream(), ChatColumnNames.PROMPTS.stream())
+          && Stream.of(
+                  ChatColumnNames.LISTS,
+                  ChatColumnNames.PROMPTS,
+                  ChatColumnNames.PREFERENCES.values())
+              .flatMap(Collection::stream)
               .noneMatch(head::contains)) {
         return false;
       }
@@ -166,6 +171,15 @@ public final class ConversationFiles {
             - ChatColumnNames.names(columns).size();
     if (first == null) {
       return false;
+    }
+    if (ChatColumnNames.rejected(columns, row.keySet()).isPresent()) {
+      JsonRows.Value chosen = JsonRows.value(row, columns.completion());
+      return isProse(first)
+          || isProse(chosen)
+          || (chosen != null && chosen.kind().isStructStart())
+          || (others == 1
+              && !ChatColumnNames.lacksPrompt(columns)
+              && !Numeral.of(first.cell().strip()).isNumber());
     }
     if (first.kind() == JsonToken.START_ARRAY) {
       return first.tree().path(0).isObject();
@@ -288,6 +302,8 @@ public final class ConversationFiles {
                 ChatColumnNames.LISTS,
                 ChatColumnNames.PROMPTS,
                 ChatColumnNames.COMPLETIONS,
+                List.copyOf(ChatColumnNames.PREFERENCES.keySet()),
+                List.copyOf(ChatColumnNames.PREFERENCES.values()),
                 ChatColumnNames.names(stated),
                 ConversationRow.UNSUPPORTED,
                 ConversationRow.MEDIA)

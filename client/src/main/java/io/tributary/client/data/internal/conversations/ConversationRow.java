@@ -17,6 +17,7 @@ import io.tributary.common.store.Json;
 import io.tributary.training.chat.Message;
 import io.tributary.training.chat.Message.Role;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -110,7 +111,13 @@ public final class ConversationRow {
   static List<String> unread(Collection<String> names, ChatColumns columns, List<String> beside) {
     return UnreadColumns.among(
         names,
-        Stream.of(ChatColumnNames.names(columns), beside, UNSUPPORTED, MEDIA, VERDICTS)
+        Stream.of(
+                ChatColumnNames.names(columns),
+                ChatColumnNames.rejected(columns, names).stream().toList(),
+                beside,
+                UNSUPPORTED,
+                MEDIA,
+                VERDICTS)
             .flatMap(List::stream));
   }
 
@@ -120,8 +127,14 @@ public final class ConversationRow {
   }
 
   private void addAll(ChatColumns columns, RowRemarks remarks) throws BadTextException {
+    Optional<String> rejected = ChatColumnNames.rejected(columns, row.keySet());
     if (columns.messages() != null) {
       addList(columns.messages(), true);
+    } else if (rejected.isPresent()) {
+      addPreferred(columns, rejected.get());
+      remarks.add(
+          "these are preferences: the answers in %s are learned, and those in %s are not used"
+              .formatted(columns.completion(), rejected.get()));
     } else {
       addPair(columns);
     }
@@ -181,9 +194,79 @@ public final class ConversationRow {
     return value.asText().strip().equalsIgnoreCase("false");
   }
 
-  private void addPair(ChatColumns columns) throws BadTextException {
-    if (columns.prompt().size() == 1 && cell(columns.prompt().get(0)).isArray()) {
-      addList(columns.prompt().get(0), false);
+  /** The chosen answer is a text, a message, some messages, or the whole conversation. */
+  private void addPreferred(ChatColumns columns, String rejected) throws BadTextException {
+    String column = columns.completion();
+    JsonNode chosen = listIfAny(cell(column));
+    if (!isMessage(chosen) && chosen.valueStream().noneMatch(ConversationRow::isMessage)) {
+      if (ChatColumnNames.lacksPrompt(columns)) {
+        addAfterSharedBeginning(content(chosen, column), content(cell(rejected), rejected));
+      } else if (!addFinishedConversation(columns)) {
+        addPair(columns);
+      }
+      return;
+    }
+    List<Message> ending =
+        messagesOf(
+            chosen.isArray() ? chosen : Json.MAPPER.createArrayNode().add(chosen), column, true);
+    int answer = ending.stream().map(Message::role).toList().lastIndexOf(Role.USER) + 1;
+    if (!ChatColumnNames.lacksPrompt(columns)) {
+      addPrompt(columns);
+    }
+    if (answer > 0) {
+      boolean hasSystem = ending.get(0).role() == Role.SYSTEM;
+      messages.removeIf(message -> hasSystem || message.role() != Role.SYSTEM);
+    }
+    for (int i = 0; i < ending.size(); i++) {
+      Message message = ending.get(i);
+      messages.add(
+          new Message(message.role(), message.content(), message.learned() && i >= answer));
+    }
+  }
+
+  /** Returns false, and adds nothing, unless the row's messages end with an answer already. */
+  private boolean addFinishedConversation(ChatColumns columns) throws BadTextException {
+    String column = columns.prompt().get(0);
+    if (!ChatColumnNames.LISTS.contains(column)) {
+      return false;
+    }
+    addList(column, true);
+    if (messages.isEmpty() || messages.get(messages.size() - 1).role() != Role.ASSISTANT) {
+      messages.clear();
+    }
+    return !messages.isEmpty();
+  }
+
+  private void addAfterSharedBeginning(String chosen, String rejected) throws BadTextException {
+    int end = Arrays.mismatch(chosen.toCharArray(), rejected.toCharArray());
+    end = end < 0 ? chosen.length() : end;
+    while (end > 0 && end < chosen.length() && !Character.isWhitespace(chosen.charAt(end))) {
+      end--; // both answers may begin with the same letters
+    }
+    if (chosen.substring(0, end).isBlank()) {
+      throw new BadTextException(
+          "the row has no prompt, and its two answers do not begin with one: add a column prompt");
+    }
+    messages.add(Message.of(Role.USER, chosen.substring(0, end).strip()));
+    messages.add(Message.of(Role.ASSISTANT, chosen.substring(end).strip()));
+  }
+
+  /** A cell of a table holds messages as JSON. */
+  private static JsonNode listIfAny(JsonNode cell) {
+    JsonNode parsed = cell.isTextual() ? parsed(cell.asText()) : cell;
+    return parsed.isArray() && isMessage(parsed.path(0)) ? parsed : cell;
+  }
+
+  private void addPrompt(ChatColumns columns) throws BadTextException {
+    String column = columns.prompt().get(0);
+    JsonNode first = cell(column);
+    if (columns.prompt().size() == 1 && first.path("messages").isArray()) { // OpenAI's preferences
+      requireEmpty("tools", first.path("tools"));
+      messages.addAll(messagesOf(first.get("messages"), column, false));
+    } else if (columns.prompt().size() == 1
+        && (first.isArray()
+            || (ChatColumnNames.LISTS.contains(column) && listIfAny(first).isArray()))) {
+      addList(column, false);
     } else {
       List<String> parts = new ArrayList<>();
       for (String name : columns.prompt()) {
@@ -194,6 +277,10 @@ public final class ConversationRow {
         messages.add(Message.of(Role.USER, String.join("\n\n", parts)));
       }
     }
+  }
+
+  private void addPair(ChatColumns columns) throws BadTextException {
+    addPrompt(columns);
     JsonNode answer = cell(columns.completion());
     boolean followsMessages = answer.isArray() && cell(columns.prompt().get(0)).isArray();
     if (answer.isContainerNode()
@@ -255,9 +342,16 @@ public final class ConversationRow {
       throw new BadTextException(
           column + " must be a JSON list such as [{\"role\": \"user\", \"content\": \"Hello\"}]");
     }
+    messages.addAll(messagesOf(list, column, learned));
+  }
+
+  private List<Message> messagesOf(JsonNode list, String column, boolean learned)
+      throws BadTextException {
+    List<Message> read = new ArrayList<>();
     for (int i = 0; i < list.size(); i++) {
-      messages.add(message(list.get(i), "message " + (i + 1) + " of " + column, learned));
+      read.add(message(list.get(i), "message " + (i + 1) + " of " + column, learned));
     }
+    return read;
   }
 
   /** A cell of a table holds its list as JSON. */

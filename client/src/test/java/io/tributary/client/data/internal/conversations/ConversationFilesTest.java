@@ -70,6 +70,31 @@ a.jsonl | {'messages': [{'role': 'user', 'content': 'Q'}, {'role': 'assistant', 
         .isEqualTo(shown(DataSource.of(directory.toString())));
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+"""
+a.jsonl | {'prompt': 'Q', 'chosen': 'A', 'rejected': 'R'} | User: Q~~Assistant:[[ A<end>]]
+a.csv | system,question,chosen,rejected~S,Why so?,A,R~ | S~~User: Why so?~~Assistant:[[ A<end>]]
+a.json | [{'instruction': 'Add', 'input': '1 2', 'chosen': '3', 'rejected': '4'}] | User: Add~~1 2~~Assistant:[[ 3<end>]]
+a.jsonl | {'chosen': 'The sky is blue.', 'rejected': 'The sky is black.'} | User: The sky is~~Assistant:[[ blue.<end>]]
+a.jsonl | {'prompt': [{'role': 'user', 'content': 'Q'}], 'chosen': [{'role': 'assistant', 'content': 'A'}], 'rejected': [{'role': 'assistant', 'content': 'R'}]} | User: Q~~Assistant:[[ A<end>]]
+a.jsonl | {'chosen': [{'role': 'user', 'content': 'P'}, {'role': 'assistant', 'content': 'B'}, {'role': 'user', 'content': 'Q'}, {'role': 'assistant', 'content': 'A'}], 'rejected': []} | User: P~~Assistant: B<end>User: Q~~Assistant:[[ A<end>]]
+a.jsonl | {'prompt': 'Q?', 'chosen': [{'role': 'user', 'content': 'Q?'}, {'role': 'assistant', 'content': 'A'}], 'rejected': [], 'score_chosen': 8} | User: Q?~~Assistant:[[ A<end>]]
+a.json | [{'conversations': [{'from': 'human', 'value': 'Q'}], 'chosen': {'from': 'gpt', 'value': 'A'}, 'rejected': {'from': 'gpt', 'value': 'R'}}] | User: Q~~Assistant:[[ A<end>]]
+a.jsonl | {'input': {'messages': [{'role': 'user', 'content': 'Q'}], 'tools': [], 'parallel_tool_calls': true}, 'preferred_output': [{'role': 'assistant', 'content': 'A'}], 'non_preferred_output': [{'role': 'assistant', 'content': 'R'}]} | User: Q~~Assistant:[[ A<end>]]
+""")
+  void aFileOfPreferencesTrainsOnItsChosenAnswers(String name, String content, String expected)
+      throws IOException {
+    DataSource source = file(name, content);
+
+    assertThat(shown(source)).isEqualTo(expected);
+    assertThat(DataReader.read(source, DataLimits.standard()).problems())
+        .anySatisfy(warning -> assertThat(warning.message()).contains("are not used"));
+  }
+
   @Test
   void otherColumnsAreNamed() throws IOException {
     DataSource source = file("a.csv", "frage,antwort~Wie bitte?,So.~");
