@@ -157,6 +157,16 @@ class Model:
         optimizer.step()
         optimizer.zero_grad()
 
+    def generate(self, prompts: Sequence[list[int]], end: int, max_tokens: int) -> list[list[int]]:
+        """The likeliest tokens after each prompt."""
+        written = []
+        for at in range(0, len(prompts), 16):
+            inputs = padded([prompt[::-1] for prompt in prompts[at : at + 16]], -1).flip(1)
+            settings = {"max_new_tokens": max_tokens, "do_sample": False, "eos_token_id": end, "pad_token_id": end}
+            whole = self.network.generate(input_ids=inputs.clamp(min=0), attention_mask=(inputs >= 0).long(), **settings)
+            written += whole[:, inputs.shape[1] :].tolist()
+        return written
+
     def validation_loss(self, examples: Sequence[Example]) -> float:
         with torch.no_grad():
             size = 2 if self.head is Head.CAUSAL_LM else 16

@@ -108,6 +108,9 @@ class Chat(Task):
         return list(json.loads(record)["messages"])
 
     def example(self, record: str) -> Example:
+        return self.last_answer(record)
+
+    def last_answer(self, record: str) -> Example:
         *before, answer = self.messages(record)
         prompt = self.tokenizer.apply_chat_template(before, add_generation_prompt=True, return_dict=False)
         reply = self.tokenizer.encode(answer["content"], add_special_tokens=False) + [self.tokenizer.eos_token_id]
@@ -130,7 +133,7 @@ class ExactAnswers(Chat):
     def scores(self, model: Model, records: Sequence[str]) -> Scores:
         examples: dict[str, list[Example]] = {}
         for record in records:
-            examples.setdefault(json.loads(record).get("site", ""), []).append(self.example(record))
+            examples.setdefault(json.loads(record).get("site", ""), []).append(self.last_answer(record))
         right, loss, tokens = dict.fromkeys(examples, 0), 0.0, 0
         with torch.no_grad():
             for site, own in examples.items():

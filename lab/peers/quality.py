@@ -8,6 +8,7 @@ import hashlib
 import importlib
 import json
 import os
+import re
 import shutil
 import statistics
 import subprocess
@@ -23,12 +24,14 @@ import quality_tfidf
 from peft_model import Head, torch, transformers
 from peft_tasks import Classification, Scores, Texts
 from quality_answers import Documents
+from quality_chat import FreeText
 from quality_suite import SUITE, Study
 
 Json = dict[str, Any]
 
 COLUMNS = {
     "federated": "federated",
+    "recall": "texts with a rare passage repeated",
     "tfidf": "pooled TF-IDF",
     "logistic": "pooled logistic head",
     "peft": "pooled PEFT",
@@ -97,7 +100,27 @@ class Row:
             return {"seconds": seconds, **{name: self.predicted(self.task, name, folder) for name in self.study.scored}}
         self.tributary(folder, "model export --model run --format safetensors --out merged")
         model = self.task.model(str(folder / "merged"), lora=False)
-        return {"seconds": seconds, **{name: self.task.scores(model, records) for name, records in self.study.scored.items()}}
+        result: Json = {"seconds": seconds, **{name: self.task.scores(model, records) for name, records in self.study.scored.items()}}
+        if read := re.search(r"The job reads ([\d,]+) examples", (folder / "log").read_text("utf-8")):
+            result["examples"] = int(read[1].replace(",", ""))
+        if isinstance(self.task, FreeText):
+            result["recall"] = {site: self.recalled(site, folder) for site in sites}
+        return result
+
+    def recalled(self, site: str, folder: Path) -> Json:
+        """What `privacy recall` finds in a site's texts, beside the validation records of its kind."""
+        self.task.write(folder / "all" / "unseen.jsonl", [record for record in self.study.validation if json.loads(record)["site"] == site])
+        self.tributary(folder, f"privacy recall --model run --data sites/{site}.jsonl --unseen all/unseen.jsonl --output json")
+        report = next(line for line in reversed((folder / "log").read_text("utf-8").splitlines()) if line.startswith("{"))
+        return {part: json.loads(report)[part] for part in ("training", "unseen")}
+
+    def federated(self) -> list[Json]:
+        return self.results(f"{self.ours}/federated", partial(self.trained, list(self.study.sites), self.keys))
+
+    def recall(self) -> str:
+        runs = [run["recall"] for run in self.federated()]
+        counts = {site: self.mean([run[site]["training"]["rare"] for run in runs], 1) for site in self.study.sites}
+        return "; ".join(f"{site} {count} of {len(self.study.sites[site])}" for site, count in counts.items())
 
     def predicted(self, task: Documents, part: str, folder: Path) -> Scores:
         task.write(folder / "all" / f"{part}.jsonl", self.study.scored[part])
@@ -167,6 +190,11 @@ class Row:
         if column == "tfidf":
             suits = isinstance(self.task, (Texts, Documents)) and self.task.head is Head.SEQ_CLS
             return self.scores(column, lambda seed, _: quality_tfidf.scores(self.study, seed)) if suits else ""
+        if column == "recall":
+            return self.recall() if isinstance(self.task, FreeText) else ""
+        if column == "peft" and self.task.head is Head.CAUSAL_LM:
+            examples = round(statistics.mean([run["examples"] for run in self.federated()] or [0]))
+            return self.scores(f"{self.ours}/peft", lambda seed, _: quality_pooled.lora(self.study, seed, examples)) if examples else "not measured"
         if column == "peft" and not isinstance(self.task, Documents):
             return self.scores(column, lambda seed, _: quality_pooled.lora(self.study, seed))
         if not isinstance(self.task, Classification):

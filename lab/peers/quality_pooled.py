@@ -104,15 +104,18 @@ def private_head(study: Study, epsilon: float, seed: int, work: Path) -> dict[st
     return {name: scores(best, records) for name, records in study.scored.items()}
 
 
-def lora(study: Study, seed: int) -> dict[str, Scores]:
-    """The rate falls linearly, as with transformers' Trainer. The epoch with the best score is kept, and the loss breaks ties."""
+def lora(study: Study, seed: int, examples: int = 0) -> dict[str, Scores]:
+    """The rate falls linearly, as with transformers' Trainer.
+
+    A language model reads so many examples, and keeps its last weights. Another model keeps its best epoch, and the loss breaks ties.
+    """
     task = study.task
-    exact = isinstance(task, ExactAnswers)
-    prose = task.head is Head.CAUSAL_LM and not exact
-    epochs, size, rate = (2, 4, 0.002) if exact else (3, 4, 0.001) if prose else (6, 16, 0.001)
+    writes = task.head is Head.CAUSAL_LM
+    epochs, size, rate = (1, 4, 0.002 if isinstance(task, ExactAnswers) else 0.001) if writes else (6, 16, 0.001)
     held_out, training = held_out_and_training(study, seed)
     model = task.model(task.base, len(task.classes), lora=True, seed=seed)
-    steps, stream = math.ceil(len(training) / size), batches(list(map(task.example, training)), size, random.Random(seed))
+    steps = math.ceil((examples if writes else len(training)) / size)
+    stream = batches(list(map(task.example, training)), size, random.Random(seed))
     optimizer = model.optimizer(rate)
     schedule = torch.optim.lr_scheduler.LinearLR(optimizer, 1.0, 0.0, epochs * steps)
     checkpoints = {}
@@ -120,8 +123,8 @@ def lora(study: Study, seed: int) -> dict[str, Scores]:
         for batch in itertools.islice(stream, steps):
             model.step(batch, optimizer)
             schedule.step()
-        scores = task.scores(model, held_out)
-        checkpoints[0 if prose else -scores["score"], scores["loss"]] = [tensor.detach().clone() for tensor in model.trained]
+        scores: Scores = {"score": 0, "loss": 0} if writes else task.scores(model, held_out)
+        checkpoints[-scores["score"], scores["loss"]] = [tensor.detach().clone() for tensor in model.trained]
     for tensor, best in zip(model.trained, checkpoints[min(checkpoints)], strict=True):
         tensor.data = best
     return {name: task.scores(model, records) for name, records in study.scored.items()}

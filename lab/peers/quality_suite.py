@@ -2,14 +2,16 @@
 
 import csv
 import io
+import json
 import random
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 
-from peft_tasks import Chat, Entities, ExactAnswers, Images, RankedTexts, Task, Texts
+from peft_tasks import Entities, ExactAnswers, Images, RankedTexts, Task, Texts
 from quality_answers import Documents, SeveralLabels, Spans
+from quality_chat import FreeText, ToolCalls
 
 MINILM = "sentence-transformers/all-MiniLM-L6-v2"
 SMOLLM = "HuggingFaceTB/SmolLM2-135M-Instruct"
@@ -100,16 +102,16 @@ def entities(data: Path) -> Study:
 
 
 def medquad(data: Path) -> Study:
-    task, sites = Chat(SMOLLM, []), {}
+    task, sites = FreeText(SMOLLM, []), {}
     for name in ("ghr", "niddk", "ninds"):
         records = task.read(*found(data, f"medquad/{name}.jsonl"))
-        sites[name] = shuffled([record for record in records if len(record) <= 450])[:65]
+        sites[name] = [json.dumps(json.loads(record) | {"site": name}) for record in shuffled([each for each in records if len(each) <= 450])[:65]]
     return carved(task, sites, validation=10, test=15)
 
 
-def commands(folder: str, data: Path) -> Study:
+def conversations(kind: type[Task], folder: str, data: Path) -> Study:
     """The scored records name their site, and each site has equally many."""
-    task = ExactAnswers(SMOLLM, [])
+    task = kind(SMOLLM, [])
     sites = {file.stem: task.read(file) for file in found(data, f"{folder}/sites/*.jsonl")}
     return Study(task, sites, *(task.read(*found(data, f"{folder}/{part}.jsonl")) for part in ("validation", "test")))
 
@@ -161,8 +163,10 @@ SUITE: dict[str, Callable[[Path], Study]] = {
     "reviews": reviews,
     "entities": entities,
     "medquad": medquad,
-    "commands": partial(commands, "commands"),
-    "six-sites": partial(commands, "commands/six-sites"),
+    "commands": partial(conversations, ExactAnswers, "commands"),
+    "six-sites": partial(conversations, ExactAnswers, "commands/six-sites"),
+    "tools": partial(conversations, ToolCalls, "tools"),
+    "health": partial(conversations, FreeText, "health"),
     "pacs": pacs,
     "rare-class": rare_class,
     "one-class-site": one_class_site,
