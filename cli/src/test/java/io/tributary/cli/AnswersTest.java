@@ -199,11 +199,12 @@ class AnswersTest {
   }
 
   @Test
-  void proseGetsTheModelOfTheEarlierDefaultsAlsoOnResuming() throws IOException {
+  void underTheDefaultsOf040ProseGetsTheModelOfTheEarlierDefaultsAlsoOnResuming()
+      throws IOException {
     here.write(
         "prose.jsonl",
         rows(12, i -> "{'prompt': 'q', 'completion': 'a# b# c# d# e# f#.'}".replace("#", "" + i)));
-    here.write("open.yaml", "{name: a, model: {from: tiny}}");
+    here.write("open.yaml", "{name: a, model: {from: tiny}, defaults: 0.4.0}");
     here.write("pinned.yaml", "{name: a, model: {from: tiny}, defaults: 0.3.0}");
     String simulate = "simulate --data ~prose.jsonl --sites 2 --job ";
     String digest = here.json(simulate + "~pinned.yaml").get("modelDigest").asText();

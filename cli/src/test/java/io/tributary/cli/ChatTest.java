@@ -90,6 +90,7 @@ class ChatTest extends ExampleFederation {
     start("north", "south");
     run(0, "job submit --job ~job.yaml --config ~coordinator.yaml");
     JobSummary real = coordinator.jobs().ended("chat").get();
+    assertThat(run(0, SHOW)).containsPattern("learned whole at.*north.*and 5 % are left out");
     assertThat(real.heldOutLossFinal()).isLessThan(real.heldOutLossInitial() / 2);
     assertThat(simulate("~sites").path("modelDigest").asText()).isEqualTo(real.modelDigest());
     assertThat(printed(ANSWER + "q7")).isEqualTo("ok\n");
@@ -234,7 +235,7 @@ class ChatTest extends ExampleFederation {
   @Test
   void aDraftNeedsOnlyTheConversations() {
     assertThat(run(0, "job new --from ~sites"))
-        .contains("SmolLM2-135M-Instruct, context-length: 256")
+        .contains("model: {from: HuggingFaceTB/SmolLM2-135M-Instruct}", "up to 2048 tokens")
         .doesNotContain("q0");
   }
 }

@@ -111,7 +111,7 @@ class ServingGuideTest {
       for (ChatFormat format : formats()) {
         TransformerConfig stated =
             model.edit().base(Kinds.with(model.base(), "chat-format", format)).build();
-        ollama.create("stated", Modelfile.write(stated, null, gguf));
+        ollama.create("stated", Modelfile.write(stated, false, null, gguf));
         for (List<Message> messages : conversations(format)) {
           assertThat(ollama.prompt("stated", messages))
               .as("%s in %s", messages, format)

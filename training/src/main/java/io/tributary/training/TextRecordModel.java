@@ -1,5 +1,6 @@
 package io.tributary.training;
 
+import io.tributary.common.base.TextWindows;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.head.HeadRecord;
@@ -236,7 +237,7 @@ final class TextRecordModel implements RecordModel {
     }
     try {
       TokenBatch invented =
-          invented(provided.contains(trains) ? SHORT_TRIAL_TOKENS : Integer.MAX_VALUE);
+          invented(provided.contains(trains) ? SHORT_TRIAL_TOKENS : TextWindows.planned(config));
       if (trains) {
         double unusedLoss = model.lossAndGradient(parameters, invented, gradient);
       } else if (config.head().languageModel()) {
@@ -258,7 +259,7 @@ final class TextRecordModel implements RecordModel {
           (VisionRules.of(config).isPresent()
                   ? "an invented image cannot be computed (%2$s), so DP-SGD would give only noise: free the device's memory"
                   : "an invented text of %d tokens cannot be computed (%s), so DP-SGD would give only noise: free the device's memory, or lower model.context-length")
-              .formatted(config.contextLength(), e.getClass().getSimpleName()));
+              .formatted(TextWindows.planned(config), e.getClass().getSimpleName()));
     }
   }
 

@@ -517,7 +517,7 @@ public final class TrainingEngine implements AutoCloseable {
           "parameters have %s values but the model has %s"
               .formatted(parameters.length, config.layout().parameterCount()));
     }
-    if (data.contextLength() != config.contextLength()) {
+    if (data.contextLength() > config.contextLength()) {
       throw new IllegalArgumentException(
           "data has examples for a context of %s but the model's is %s"
               .formatted(data.contextLength(), config.contextLength()));

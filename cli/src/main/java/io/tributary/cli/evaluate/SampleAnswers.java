@@ -60,7 +60,11 @@ final class SampleAnswers {
   }
 
   private static List<String> answers(AskedModel model, List<Question> asked) {
-    try (GenerationPredictor predictor = new GenerationPredictor(model, true, MAX_TOKENS)) {
+    try (GenerationPredictor predictor =
+        new GenerationPredictor(
+            model,
+            true,
+            model.thinks() ? GenerationPredictor.MAX_TOKENS_WITH_THOUGHT : MAX_TOKENS)) {
       return predictor.answerAll(asked.stream().map(Question::messages).toList()).stream()
           .map(
               answer ->

@@ -23,17 +23,20 @@ final class ChatOptions {
 
   @Option(
       names = "--think",
-      description = "With --chat: let a reasoning model such as Qwen3 think first.")
-  private boolean think;
+      negatable = true,
+      description =
+          "With --chat: let a reasoning model such as Qwen3 think first. Default: only if it was trained to.")
+  private Boolean think;
 
   void check() {
-    Usage.require(on || (system == null && !think), "--system and --think need --chat");
+    Usage.require(on || (system == null && think == null), "--system and --think need --chat");
   }
 
-  Chat begin(ChatEncoder encoder, TokenText words) {
+  Chat begin(ChatEncoder encoder, TokenText words, boolean trainedToThink) {
+    boolean thinks = think == null ? trainedToThink && encoder.reasons() : think;
     Usage.require(
-        !think || encoder.reasons(),
+        !thinks || encoder.reasons(),
         "this model's chat format has no think block: leave out --think");
-    return new Chat(encoder, words, Optional.ofNullable(system), think);
+    return new Chat(encoder, words, Optional.ofNullable(system), thinks);
   }
 }

@@ -10,6 +10,7 @@ import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ThreadsVariable;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.history.Histories;
 import io.tributary.common.job.Objective;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
@@ -184,7 +185,7 @@ final class GenerateCommand extends Verb {
         return 0;
       }
       try (ChatEncoder encoder = ChatEncoder.toTalk(config, tokenizerFile())) {
-        Chat talk = chat.begin(encoder, text);
+        Chat talk = chat.begin(encoder, text, Histories.of(model, description).thinks());
         talk(talk, new TextGenerator(config, weights, talk, engine), texts, settings);
       }
     }

@@ -6,6 +6,7 @@ import io.tributary.client.data.ConversationReport;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TextCorpus;
 import io.tributary.client.data.TextDatasets;
+import io.tributary.common.base.FineTuningDefaults;
 import io.tributary.common.job.JobSpec;
 import java.nio.file.Path;
 
@@ -16,11 +17,6 @@ final class ChatDraft {
 
   private static final int BYTES_A_TOKEN = 3;
   private static final int TOKENS_OF_FORMAT = 48;
-  private static final int SHORTEST_CONTEXT = 256;
-
-  /** What even GPT-2 can read. */
-  private static final int LONGEST_CONTEXT = 1024;
-
   private static final int LONGEST_OF_DEFAULT_MODEL = 4096;
 
   private ChatDraft() {}
@@ -37,21 +33,22 @@ final class ChatDraft {
             "{name: %s, rounds: 1, model: {preset: gpt-tiny}, local: {learning-rate: 0.01, batch-size: 1, steps: 1}, round: {cohort: %d}}"
                 .formatted(jobName, sites == null ? 2 : sites));
     int needed = contextLength(corpus, from);
-    int context =
-        Math.min(
-            needed,
-            model == null || model.equals(DEFAULT_MODEL)
-                ? LONGEST_OF_DEFAULT_MODEL
-                : LONGEST_CONTEXT);
+    boolean lengthens =
+        needed > FineTuningDefaults.CONVERSATION_TOKENS
+            && (model == null || model.equals(DEFAULT_MODEL));
+    int context = lengthens ? LONGEST_OF_DEFAULT_MODEL : FineTuningDefaults.CONVERSATION_TOKENS;
     return
 """
 # A draft: read it before it goes anywhere. Every site and the coordinator will see it.
-# Longer conversations are cut off at context-length tokens. See docs/how-to/chat.md
+# It reads conversations of up to %d tokens whole (model.context-length). See docs/how-to/chat.md
 name: %s
-model: {from: %s, context-length: %d}
+model: {from: %s%s}
 """
             .formatted(
-                jobName, FineTuningDraft.modelName(model == null ? DEFAULT_MODEL : model), context)
+                context,
+                jobName,
+                FineTuningDraft.modelName(model == null ? DEFAULT_MODEL : model),
+                lengthens ? ", context-length: " + context : "")
         + (needed > context
             ? "# WARNING: some conversations need a context-length of about "
                 + needed
@@ -70,6 +67,6 @@ model: {from: %s, context-length: %d}
         all.targets() > 0,
         from + " has no conversation to learn from: " + String.join("; ", all.leftOut().keySet()));
     int tokens = all.lengths().ninetyNineOfHundred() / BYTES_A_TOKEN + TOKENS_OF_FORMAT;
-    return Math.max(SHORTEST_CONTEXT, 2 * Integer.highestOneBit(tokens));
+    return 2 * Integer.highestOneBit(tokens);
   }
 }

@@ -171,7 +171,10 @@ final class ModelExportCommand extends Verb {
                 out,
                 () ->
                     Modelfile.write(
-                        description.textConfig(), tokenizer == null ? beside : tokenizer, out))
+                        description.textConfig(),
+                        Histories.of(named).thinks(),
+                        tokenizer == null ? beside : tokenizer,
+                        out))
             : null;
 
     if (format == Format.XGBOOST && !out.toString().endsWith(".json")) {
@@ -186,7 +189,7 @@ final class ModelExportCommand extends Verb {
                   ? "note: the adapter was trained on a 4-bit base: for the same answers, load the base with BitsAndBytesConfig(load_in_4bit=True, bnb_4bit_quant_type=\"nf4\", bnb_4bit_use_double_quant=True)"
                   : "warning: the adapter was trained on a 4-bit base but is merged into the base as it is stored, so the answers differ somewhat: --format peft keeps them");
     }
-    if (description.model() != null && description.model().head().window() != null) {
+    if (description.model() != null && TextWindows.areInAnswers(description.model())) {
       String prefix = description.model().head().prefix();
       err()
           .printf(

@@ -92,7 +92,7 @@ public record ModelView(
             text instanceof TransformerConfig transformer
                 ? transformer.tuning().quantization()
                 : null,
-            text == null || text.head().window() == null ? null : TextWindows.length(text),
+            text == null || !TextWindows.areInAnswers(text) ? null : TextWindows.length(text),
             text == null ? null : text.head().prefix()),
         layout.tensors().stream().map(ModelView::tensor).toList(),
         description.table());

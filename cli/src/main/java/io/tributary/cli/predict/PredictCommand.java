@@ -135,7 +135,9 @@ final class PredictCommand extends Verb {
       description =
           "Language models: the longest answer. They take the likeliest token at each step. Default: "
               + GenerationPredictor.MAX_TOKENS
-              + ".")
+              + ", or "
+              + GenerationPredictor.MAX_TOKENS_WITH_THOUGHT
+              + " for a model that was trained to think.")
   private Integer maxTokens;
 
   @Mixin private TableOptions tables;
@@ -255,7 +257,7 @@ final class PredictCommand extends Verb {
   }
 
   private void answerPrompts(AskedModel asked) throws IOException {
-    int longest = Objects.requireNonNullElse(maxTokens, GenerationPredictor.MAX_TOKENS);
+    int longest = Objects.requireNonNullElse(maxTokens, GenerationPredictor.usualMaxTokens(asked));
     Require.range("--max-tokens", longest, 1, GenerationSettings.MAX_LENGTH);
     LiveLine.show("reading " + data.getFileName());
     PromptRows prompts = new PromptRows(tables.prompts(data, text), this::warn);

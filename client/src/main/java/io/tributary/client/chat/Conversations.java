@@ -8,19 +8,24 @@ import io.tributary.client.data.TextLengths;
 import io.tributary.client.data.internal.files.DataProblems;
 import io.tributary.client.data.internal.texts.StoredTexts;
 import io.tributary.client.data.internal.texts.TextStore;
+import io.tributary.common.base.TextWindows;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.runtime.Derived;
 import io.tributary.common.store.Json;
+import io.tributary.common.wire.v1.ConversationFit;
 import io.tributary.training.chat.ChatEncoder;
 import io.tributary.training.chat.ChatExample;
 import io.tributary.training.chat.ChatExamples;
+import io.tributary.training.chat.ChatText;
 import io.tributary.training.chat.Message;
 import io.tributary.training.examples.TokenMarks;
+import io.tributary.training.jobs.JobOutline;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Optional;
@@ -41,6 +46,7 @@ public final class Conversations {
       ChatExamples examples,
       ConversationReport report,
       Optional<String> unwritable,
+      boolean thinks,
       AtomicBoolean warned) {}
 
   private final TextStore texts;
@@ -82,12 +88,31 @@ public final class Conversations {
             model,
             () -> {
               if (!texts.isLarge()) {
-                return ChatEncoder.atSite(model, encoder -> encode(encoder, model.contextLength()));
+                return ChatEncoder.atSite(model, encoder -> withinMemory(encoder, model));
               }
               try (ChatEncoder own = ChatEncoder.atSite(model)) {
-                return encode(own, model.contextLength());
+                return withinMemory(own, model);
               }
             });
+  }
+
+  /** A site that lacks the memory for its longest conversations cuts them, and still takes part. */
+  private Encoded withinMemory(ChatEncoder encoder, TextModelConfig model) {
+    Encoded whole = encode(encoder, model.contextLength());
+    TextLengths lengths = whole.report().lengths();
+    int planned = TextWindows.planned(model);
+    if (planned == model.contextLength() || lengths == null || lengths.longest() <= planned) {
+      return whole;
+    }
+    int tokens = JobOutline.of((TransformerConfig) model).longestConversation();
+    if (tokens == model.contextLength() || lengths.longest() <= tokens) {
+      return whole;
+    }
+    LOG.warn(
+        "this machine has memory for conversations of {} tokens, so it takes that in place of model.context-length {}",
+        tokens,
+        model.contextLength());
+    return encode(encoder, tokens);
   }
 
   private Encoded asBytes(Stack stack) {
@@ -112,7 +137,45 @@ public final class Conversations {
         examples,
         counted(examples, standsIn ? null : contextLength),
         standsIn ? Optional.empty() : unwritable(examples, encoder),
+        encoder.reasons() && mostlyThink(),
         new AtomicBoolean(standsIn));
+  }
+
+  private boolean mostlyThink() {
+    int sampled = Math.min(texts.count(), SAMPLED);
+    long thinking =
+        IntStream.range(0, sampled)
+            .mapToObj(i -> messages(texts.annotated((int) ((long) i * texts.count() / sampled))))
+            .filter(messages -> messages.stream().anyMatch(ChatText::learnsToThink))
+            .count();
+    return 2 * thinking > sampled;
+  }
+
+  /**
+   * Returns what a coordinator may know of how they fit a job without DP-SGD.
+   *
+   * @param withShares whether the site gives statistics
+   */
+  public ConversationFit fit(JobSpec job, boolean withShares) {
+    Encoded encoded = encoded(job);
+    ConversationReport report = encoded.report();
+    ConversationFit.Builder fit = ConversationFit.newBuilder().setThinks(encoded.thinks());
+    int context = job.model().textConfig().contextLength();
+    if (withShares && report.contextLength() == null) {
+      long tooLong =
+          encoded.examples().all().stream().filter(row -> row.length() > context).count();
+      fit.setLongInBytesPercent(percent(tooLong, report.count()));
+    } else if (withShares && (report.cut() > 0 || !report.leftOut().isEmpty())) {
+      long leftOut = report.leftOut().values().stream().mapToLong(count -> count).sum();
+      fit.setCutPercent(percent(report.cut() - report.cutToNoTarget(), report.count()))
+          .setLeftOutPercent(percent(leftOut, report.count()))
+          .setMaxTokens(report.contextLength());
+    }
+    return fit.build();
+  }
+
+  private static int percent(long part, int all) {
+    return (int) Math.ceil(100.0 * part / all);
   }
 
   private Optional<String> unwritable(ChatExamples examples, ChatEncoder encoder) {

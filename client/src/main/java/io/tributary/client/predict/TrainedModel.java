@@ -82,7 +82,10 @@ public final class TrainedModel {
     return outputs.classes();
   }
 
-  /** Makes a predictor for texts. A language model writes up to 200 of its likeliest tokens. */
+  /**
+   * Makes a predictor for texts. A language model writes up to 200 of its likeliest tokens, or
+   * 2,000 if it was trained to think.
+   */
   public <P extends Prediction> Predictor<String, P> textPredictor(Class<P> result) {
     return predictor(
         Input.TEXT,

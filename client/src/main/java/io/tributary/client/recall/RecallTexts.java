@@ -7,6 +7,7 @@ import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.internal.data.Datasets;
 import io.tributary.client.train.internal.data.ScoringSet;
+import io.tributary.common.base.TextWindows;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
@@ -181,7 +182,7 @@ public final class RecallTexts {
     for (int text = 0; text < all.count(); text++) {
       SingleTexts.Text place = texts.text(text);
       for (long start = place.start(); start < place.end(); ) {
-        long end = Math.min(place.end(), start + model.contextLength() + 1);
+        long end = Math.min(place.end(), start + TextWindows.length(model) + 1);
         boolean heldOut = heldOutWithin.applyAsLong(start, start + 1) > 0;
         while (heldOutWithin.applyAsLong(start, end) != (heldOut ? end - start : 0)) {
           end--;

@@ -13,6 +13,7 @@ import io.tributary.client.train.internal.data.Split;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.analysis.SumsRefusedException;
 import io.tributary.common.base.BalancedRounds;
+import io.tributary.common.base.ProseRule;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
@@ -466,7 +467,9 @@ public final class ModelTrainer implements LocalTrainer {
   private TrainingTask withOwnRate(TrainingTask task, int examples) {
     JobSpec job = task.job();
     double factor =
-        BalancedRounds.rateFactor(job, examples, () -> Datasets.of(job, data.get(0)).isProse());
+        job.schedule() != null
+            ? BalancedRounds.rateFactor(job, examples)
+            : ProseRule.rateFactor(job, examples, () -> Datasets.of(job, data.get(0)).isProse());
     if (factor == 1) {
       return task;
     }

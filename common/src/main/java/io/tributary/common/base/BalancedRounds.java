@@ -4,53 +4,78 @@ import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.algorithm.Momentum;
 import io.tributary.common.algorithm.ServerRules;
 import io.tributary.common.algorithm.UnweightedMean;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.Objective;
-import java.util.function.BooleanSupplier;
+import io.tributary.common.job.ScheduleRules;
+import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The default rounds of a language model, in which a small site's task counts too. Steps follow a
+ * The default schedule of a language model, in which a small site's task counts too. Steps follow a
  * site's size, so the mean does not weigh by size again. The mean of unlike updates is short, and
  * the server makes up for that. See docs/design/balanced-rounds.md.
  */
 @NullMarked
 public final class BalancedRounds {
-
   static final int ROUNDS = 20;
 
   /** With fewer, momentum overshoots and has no time to come back. */
   static final int MIN_ROUNDS = 10;
 
-  static final int PASSES = 2;
-
-  /** What a small site takes over all rounds, so that the model learns its task. */
-  static final int SMALL_SITE_STEPS = 80;
-
   static final AggregationRules MEAN =
       new AggregationRules(new UnweightedMean(null, null).unbounded());
 
-  private static final Momentum MOMENTUM = new Momentum(0.6);
+  static final Momentum MOMENTUM = new Momentum(0.6);
 
   /** Where all sites move alike, rates from 2 · (1 + momentum) on diverge. */
   private static final double MAX_SERVER_RATE = 2;
 
+  /** A site with a handful of examples stops here, short of the schedule's minimum of steps. */
+  private static final int MAX_SMALL_SITE_PASSES = 20;
+
+  static final int MAX_MIN_STEPS = 1_000_000;
+
   private BalancedRounds() {}
 
-  /** Whether a job has this form. */
+  /** Whether a job has the schedule, or its form in release 0.4.0. */
   public static boolean areIn(JobSpec job) {
-    return job.objective() == Objective.LANGUAGE_MODEL
-        && TunedDefaults.spreadsPasses(job)
-        && job.aggregation().equals(MEAN)
-        && job.server().optimizer().equals(MOMENTUM);
+    return job.schedule() != null || ProseRule.appliesTo(job);
+  }
+
+  /** Returns the steps of a site over all rounds of a job that has the schedule. */
+  static long steps(JobSpec job, long examples) {
+    ScheduleRules schedule = job.schedule();
+    long ofPass = (Math.max(1, examples) - 1) / job.local().batchSize() + 1;
+    return Math.max(
+        schedule.passes() * ofPass, Math.min(schedule.minSteps(), MAX_SMALL_SITE_PASSES * ofPass));
   }
 
   /**
-   * Whether the job gives these rounds up if its sites have only prose, which does better in a few
-   * long ones.
+   * Returns a job with the schedule in which a small site takes a third of the largest one's steps.
+   * With fewer, the large site's updates undo what it learns. The job's work at most doubles.
+   *
+   * @param sizes of the sites, each rounded up to a power of two
    */
-  public static boolean yieldToProse(StatedJob stated, JobSpec job) {
-    return areIn(job) && !stated.states("rounds") && !stated.states("server");
+  public static JobSpec besideLargest(JobSpec job, List<Long> sizes) {
+    long largest = sizes.stream().mapToLong(size -> steps(job, size)).max().orElse(0);
+    // A small gain is not worth another job, which a site may have to approve again.
+    for (long min = Math.min(MAX_MIN_STEPS, largest / 3);
+        min >= 2L * job.schedule().minSteps();
+        min /= 2) {
+      JobSpec raised = withMinSteps(job, (int) min);
+      if (work(raised, sizes) <= 2 * work(job, sizes)) {
+        return raised;
+      }
+    }
+    return job;
+  }
+
+  private static double work(JobSpec job, List<Long> sizes) {
+    return sizes.stream().mapToDouble(size -> (double) steps(job, size)).sum();
+  }
+
+  static JobSpec withMinSteps(JobSpec job, int steps) {
+    return Kinds.with(job, "schedule", Kinds.with(job.schedule(), "min-steps", steps));
   }
 
   /**
@@ -70,22 +95,10 @@ public final class BalancedRounds {
   }
 
   /**
-   * Returns the factor on a site's learning rate. A small site reads its examples many times, which
-   * teaches a form but overfits prose. So its steps shrink until they add up to two passes for
-   * prose, and otherwise to {@link #SMALL_SITE_STEPS}.
+   * Returns the factor on a site's learning rate under the schedule. A site takes a step in every
+   * round, so one that has fewer steps than the job has rounds makes them shorter.
    */
-  public static double rateFactor(JobSpec job, long examples, BooleanSupplier prose) {
-    if (!areIn(job)) {
-      return 1;
-    }
-    double steps = (double) TunedDefaults.atSite(job, examples).steps() * job.rounds();
-    double longer = FittedRounds.isFitted(job) ? 1 : Math.max(1, (double) job.rounds() / ROUNDS);
-    double forProse =
-        longer * Math.max(PASSES, FittedRounds.passes(job)) * examples / job.local().batchSize();
-    if (steps <= forProse) {
-      return 1;
-    }
-    double forForms = FittedRounds.isFitted(job) ? Math.max(forProse, SMALL_SITE_STEPS) : steps;
-    return Math.min(1, (prose.getAsBoolean() ? forProse : forForms) / steps);
+  public static double rateFactor(JobSpec job, long examples) {
+    return Math.min(1, (double) steps(job, examples) / job.rounds());
   }
 }

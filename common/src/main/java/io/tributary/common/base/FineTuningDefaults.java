@@ -7,14 +7,17 @@ import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.Momentum;
 import io.tributary.common.algorithm.ServerRules;
 import io.tributary.common.algorithm.SiteSteps;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
+import io.tributary.common.job.ScheduleRules;
 import io.tributary.common.job.internal.PrivateScore;
 import io.tributary.common.job.internal.keys.DefaultsVersion;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.model.Architecture;
 import io.tributary.common.model.HeadRules;
+import io.tributary.common.model.PositionRules;
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
@@ -79,7 +82,9 @@ public final class FineTuningDefaults {
     IMAGE_RATE(Release.E80562DA, Sites.ALL),
     /** The planner applies this and the next one, if no site is lost by them. */
     SITE_VALUES(Release.E80562DA, Sites.ALL),
-    POOLED_CELLS(Release.E80562DA, Sites.ALL);
+    POOLED_CELLS(Release.E80562DA, Sites.ALL),
+    NAMED_SCHEDULE(Release.FAA16011, Sites.NEWER),
+    WHOLE_CONVERSATIONS(Release.FAA16011, Sites.NEWER);
 
     /** The releases that read {@code model.from}, newest first. */
     public enum Release {
@@ -143,6 +148,14 @@ public final class FineTuningDefaults {
 
   private static final String USUAL = "default of fine-tuning";
   private static final String BALANCED = "default of a language model's balanced rounds";
+
+  /** The tokens of a language model's window of plain text. */
+  private static final int TEXT_TOKENS = 256;
+
+  /** The most tokens of a conversation. */
+  public static final int CONVERSATION_TOKENS = 2_048;
+
+  private static final double FINAL_BALANCED_RATE = 0.0002;
 
   /** Only their cards ask for a prefix, so we know these models by name. */
   private static final Pattern E5 =
@@ -260,6 +273,14 @@ public final class FineTuningDefaults {
   }
 
   void fillModel(Pretrained.Tokens tokens) {
+    if (readsWholeConversations()) {
+      fill(
+          "model.context-length",
+          Math.min(
+              model.contextLength(),
+              Math.max(CONVERSATION_TOKENS, stated.keys().at("/model/head/window").asInt())),
+          "default: a conversation is read whole, within the checkpoint's positions");
+    }
     fill(
         "model.context-length",
         readsImages
@@ -267,8 +288,11 @@ public final class FineTuningDefaults {
             : Math.min(
                 model.contextLength(),
                 Math.max(
-                    writes ? 256 : 512,
-                    stated.keys().at("/model/head/window").asInt(inheritedWindow().orElse(0)))),
+                    writes ? TEXT_TOKENS : 512,
+                    stated
+                        .keys()
+                        .at("/model/head/window")
+                        .asInt(writes ? 0 : inheritedWindow().orElse(0)))),
         USUAL + ", within the checkpoint's positions");
     fill("model.tuning.kind", "lora", USUAL);
     if (tunes("lora")) {
@@ -290,8 +314,26 @@ public final class FineTuningDefaults {
     }
   }
 
+  /** Trained position embeddings of initial weights from an earlier release are shorter. */
+  private boolean readsWholeConversations() {
+    return writes
+        && model.head().kind() != HeadRules.Kind.MASKED_LM
+        && stated.takes(NewDefault.WHOLE_CONVERSATIONS)
+        && !stated.states("model.context-length")
+        && !(stated.startsFromWeights()
+            && (stated.start() == null || stated.start().head().window() == null)
+            && tunes("full")
+            && model.position().kind() == PositionRules.Kind.LEARNED);
+  }
+
   /** Fills the window of a job that states none. */
   void fillWindow(boolean embedsSentences) {
+    if (readsWholeConversations() && job.at("/model/context-length").asInt() > TEXT_TOKENS) {
+      fill(
+          "model.head.window",
+          TEXT_TOKENS,
+          "default: plain text is read in windows, and only a longer conversation takes more memory");
+    }
     if (!stated.takes(NewDefault.WHOLE_TEXTS)
         || !TextWindows.suit(model)
         || is("model.head.pairs", "true")) {
@@ -336,6 +378,8 @@ public final class FineTuningDefaults {
   void fillRounds(IntSupplier sites) {
     if (noisy) {
       fill("rounds", 10, "default under DP-SGD");
+    } else if (hasSchedule()) {
+      fill("rounds", BalancedRounds.ROUNDS, BALANCED + "; large sites get more");
     } else if (balancesRounds()) {
       fill("rounds", BalancedRounds.ROUNDS, BALANCED + "; large sites get more, and prose fewer");
     }
@@ -374,8 +418,10 @@ public final class FineTuningDefaults {
     }
     if (noisy) {
       fillPrivate();
+    } else if (hasSchedule()) {
+      fillSchedule();
     } else if (balancesRounds()) {
-      fillBalanced();
+      fillProseRounds();
     }
     if (!sized) {
       if (solvesHead && !noisy && tunes("lora")) {
@@ -405,51 +451,56 @@ public final class FineTuningDefaults {
     }
   }
 
-  /**
-   * These values work only together, so a job that chooses its own method gets none of them. Prose
-   * overfits in the later rounds, so the job must keep its best.
-   */
+  private boolean hasSchedule() {
+    return stated.states("schedule")
+        ? !ScheduleKeys.asksForNone(stated)
+        : stated.takes(NewDefault.NAMED_SCHEDULE) && balancesRounds();
+  }
+
   private boolean balancesRounds() {
-    return model.head().kind() == HeadRules.Kind.CAUSAL_LM
-        && tunes("lora")
-        && Stream.of(NewDefault.BALANCED_ROUNDS, NewDefault.PASS_OVER_ALL_ROUNDS)
-            .allMatch(stated::takes)
-        && Stream.of(
-                "local.steps",
-                "local.epochs",
-                "local.site-steps",
-                "aggregation",
-                "server",
-                "update.max-weight",
-                "stop-after")
-            .noneMatch(stated::states)
-        && job.at("/update/max-abs").asDouble() <= ServerRules.MAX_UPDATE_ABS
-        && stated.keys().path("rounds").asInt(BalancedRounds.ROUNDS) >= BalancedRounds.MIN_ROUNDS
-        && stated.impliedHead() != LocalTraining.Head.TRAINED
-        && isFedAvg()
-        && !is("local.optimizer", "sgd")
-        && !is("keep", "last")
-        && JobKeys.canKeepBest(job);
+    return ScheduleKeys.suit(stated, model.head(), tunes("lora"))
+        && ScheduleKeys.ownMethod(stated).isEmpty();
   }
 
   private boolean isFedAvg() {
     return job.at("/algorithm/name").asText("fedavg").equals("fedavg");
   }
 
-  private void fillBalanced() {
+  private void fillSchedule() {
+    ScheduleRules usual = ScheduleRules.of("balanced");
+    if (!stated.states("schedule")) {
+      // Without the key, more rounds have always given a small site more steps.
+      long rounds = Math.max(BalancedRounds.ROUNDS, job.path("rounds").asLong());
+      long minSteps = usual.minSteps() * rounds / BalancedRounds.ROUNDS;
+      fill(
+          "schedule",
+          Kinds.with(usual, "min-steps", (int) Math.min(BalancedRounds.MAX_MIN_STEPS, minSteps)),
+          BALANCED + "; min-steps rises beside a large site");
+    } else if (tunes("lora") && !is("local.optimizer", "sgd") && has("local.learning-rate")) {
+      double first = job.at("/local/learning-rate").asDouble();
+      fill("local.final-learning-rate", Math.min(first, FINAL_BALANCED_RATE), BALANCED);
+    }
+    if (!has("local.epochs")) {
+      fill("local.steps", 1, "the fewest of a round: the schedule gives each site its number");
+    }
+    fill("local.site-steps", TunedDefaults.BY_DATA, BALANCED);
+    fill("keep", "last", BALANCED + ": answers still improve while the validation loss rises");
+    fillBalanced();
+  }
+
+  private void fillProseRounds() {
     int rounds = Math.min(BalancedRounds.ROUNDS, job.path("rounds").asInt(BalancedRounds.ROUNDS));
     fill(
-        "local.steps",
-        BalancedRounds.SMALL_SITE_STEPS / rounds,
-        BALANCED + "; a large site takes more");
-    fill(
-        "local.site-steps",
-        new SiteSteps(1, LocalTraining.MAX_STEPS, BalancedRounds.PASSES),
-        BALANCED);
+        "local.steps", ProseRule.SMALL_SITE_STEPS / rounds, BALANCED + "; a large site takes more");
+    fill("local.site-steps", new SiteSteps(1, LocalTraining.MAX_STEPS, ProseRule.PASSES), BALANCED);
+    fillBalanced();
+  }
+
+  private void fillBalanced() {
     fill("local.batch-size", 2, BALANCED);
-    if (!has("local.learning-rate")) {
+    if (!has("local.learning-rate") && tunes("lora")) {
       fill("local.learning-rate", 0.0015, BALANCED);
-      fill("local.final-learning-rate", 0.0002, BALANCED);
+      fill("local.final-learning-rate", FINAL_BALANCED_RATE, BALANCED);
     }
     fill("aggregation", BalancedRounds.MEAN, BALANCED + ": a large site counts by its steps");
     int quorum = job.at("/round/quorum").asInt(job.at("/round/cohort").asInt());

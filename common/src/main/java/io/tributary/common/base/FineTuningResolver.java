@@ -9,6 +9,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.keys.HeadObstacles;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.model.HeadRules;
+import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
 import io.tributary.common.model.VisionRules;
@@ -155,6 +156,11 @@ final class FineTuningResolver {
           "model.tuning.freeze-a",
           start.tuning().kind() == TuningRules.Kind.LORA ? start.tuning().freezesA() : null,
           why);
+    }
+    if (start.head().languageModel()
+        && start.head().window() != null
+        && start.layout().find(ModelTensors.POSITION_EMBEDDING).isPresent()) {
+      fill("model.context-length", start.contextLength(), why);
     }
     VisionRules.of(start)
         .ifPresent(

@@ -3,6 +3,7 @@ package io.tributary.common.base;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.SiteSteps;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.model.TuningRules;
@@ -53,14 +54,20 @@ public final class FittedRounds {
         && !isFitted(job);
   }
 
-  /** Whether it has the form that {@link #withRounds} gives. */
+  /** Whether it has many short rounds, as {@link #withRounds} gives them. */
   public static boolean isFitted(JobSpec job) {
+    if (job.schedule() != null) {
+      return job.rounds() > BalancedRounds.ROUNDS && !job.evaluates(1);
+    }
     return TunedDefaults.spreadsPasses(job)
-        && (job.local().steps() == 1 || (BalancedRounds.areIn(job) && passes(job) == 1));
+        && (job.local().steps() == 1 || (ProseRule.appliesTo(job) && passes(job) == 1));
   }
 
   /** Returns how often a site reads its examples; 0 if that depends on their number. */
   public static int passes(JobSpec job) {
+    if (job.schedule() != null) {
+      return job.schedule().passes();
+    }
     return TunedDefaults.spreadsPasses(job)
         ? job.local().siteSteps().minPasses()
         : (int)
@@ -70,38 +77,43 @@ public final class FittedRounds {
   }
 
   /** Returns the job for a largest site of this {@link #rounded} size. */
-  public static JobSpec of(JobSpec job, long examples) {
+  public static JobSpec of(StatedJob stated, JobSpec job, long examples) {
     return withRounds(
+        stated,
         job,
         (int)
             Math.min(
                 MAX_ROUNDS,
                 Math.ceil(
-                    (double) fittedPasses(job) * examples / job.local().batchSize() / STEPS)));
+                    (double) fittedPasses(stated, job)
+                        * examples
+                        / job.local().batchSize()
+                        / STEPS)));
   }
 
   /** A second pass over so many texts would cost a language model hours or days. */
-  private static int fittedPasses(JobSpec job) {
-    return BalancedRounds.areIn(job) ? 1 : passes(job);
+  private static int fittedPasses(StatedJob stated, JobSpec job) {
+    return BalancedRounds.areIn(job) && !stated.states("schedule.passes") ? 1 : passes(job);
   }
 
   /**
    * Returns it with more rounds. It evaluates about as often as before, since that too takes a
    * pass.
    */
-  public static JobSpec withRounds(JobSpec job, int rounds) {
+  static JobSpec withRounds(StatedJob stated, JobSpec job, int rounds) {
     if (rounds <= job.rounds()) {
       return job;
     }
+    int passes = fittedPasses(stated, job);
+    int minSteps = ProseRule.appliesTo(job) ? Math.max(1, ProseRule.SMALL_SITE_STEPS / rounds) : 1;
     ObjectNode keys =
         JobKeys.of(
-            job.withLocal(
-                job.local()
-                    .withSteps(
-                        BalancedRounds.areIn(job)
-                            ? Math.max(1, BalancedRounds.SMALL_SITE_STEPS / rounds)
-                            : 1)
-                    .withSiteSteps(new SiteSteps(1, LocalTraining.MAX_STEPS, fittedPasses(job)))));
+            job.schedule() != null
+                ? Kinds.with(job, "schedule", Kinds.with(job.schedule(), "passes", passes))
+                : job.withLocal(
+                    job.local()
+                        .withSteps(minSteps)
+                        .withSiteSteps(new SiteSteps(1, LocalTraining.MAX_STEPS, passes))));
     keys.put("rounds", rounds)
         .withObjectProperty("evaluate")
         .put("every", (rounds - 1) / job.rounds() + 1);

@@ -17,6 +17,7 @@ import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.job.internal.keys.TableDefaults;
 import io.tributary.common.model.Label;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.model.TuningRules;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -152,6 +153,7 @@ public final class JobMethod {
               + whyTrained(stated, job)
               + ".");
     }
+    whyNoSchedule(stated, job).ifPresent(lines::add);
     if (plan.stream().anyMatch(PlanNote::weakensMethod)) {
       lines.clear();
     }
@@ -203,6 +205,23 @@ public final class JobMethod {
       }
     }
     return lines;
+  }
+
+  private static Optional<String> whyNoSchedule(StatedJob stated, JobSpec job) {
+    if (!stated.states("model.from")
+        || job.rounds() == 0
+        || BalancedRounds.areIn(job)
+        || !stated.takes(FineTuningDefaults.NewDefault.NAMED_SCHEDULE)
+        || !ScheduleKeys.suit(
+            stated, job.model().head(), job.model().tuning().kind() == TuningRules.Kind.LORA)) {
+      return Optional.empty();
+    }
+    return Optional.of(ScheduleKeys.ownMethod(stated))
+        .filter(chosen -> !chosen.isEmpty())
+        .map(
+            chosen ->
+                "Balanced rounds, which help small sites, are off because of %s. Add `schedule: balanced` to keep them, or `schedule: plain` to confirm."
+                    .formatted(String.join(" and ", chosen)));
   }
 
   private static String whyTrained(StatedJob stated, JobSpec job) {

@@ -133,16 +133,34 @@ public record Submission(
     return stated.filter(keys -> FittedRounds.applies(keys, job)).isPresent();
   }
 
-  /** Returns it with the rounds that the sites' sizes have called for, if they were open. */
-  public Submission withRoundsOf(JobSpec found) {
+  /** Whether the sites' sizes may change the steps of its small sites. */
+  public boolean hasOpenSteps() {
+    return job.schedule() != null
+        && stated.filter(keys -> !keys.states("schedule.min-steps")).isPresent();
+  }
+
+  /** Returns it with the open rounds and steps that the sites' sizes have called for. */
+  public Submission sizedAs(JobSpec found) {
+    Submission sized = withRoundsOf(found);
+    return hasOpenSteps() && found.schedule() != null
+        ? sized.mapped(
+            each ->
+                each.schedule() == null
+                    ? each
+                    : BalancedRounds.withMinSteps(each, found.schedule().minSteps()))
+        : sized;
+  }
+
+  private Submission withRoundsOf(JobSpec found) {
     if (!FittedRounds.isFitted(found)) {
       return this; // each fallback keeps its own default
     }
     return mapped(
         each ->
-            stated.filter(keys -> FittedRounds.applies(keys, each)).isPresent()
-                ? FittedRounds.withRounds(each, found.rounds())
-                : each);
+            stated
+                .filter(keys -> FittedRounds.applies(keys, each))
+                .map(keys -> FittedRounds.withRounds(keys, each, found.rounds()))
+                .orElse(each));
   }
 
   /**
@@ -163,11 +181,12 @@ public record Submission(
     }
   }
 
-  /** Returns it without {@link BalancedRounds}, if the sites' texts may decide that. */
+  /** Returns it without the rounds of {@link ProseRule}, if the sites' texts may decide that. */
   public Optional<Submission> forProse() {
-    List<JobSpec> others = fallbacks.stream().filter(each -> !BalancedRounds.areIn(each)).toList();
+    List<JobSpec> others = choices().stream().filter(each -> !ProseRule.appliesTo(each)).toList();
     return stated
-        .filter(keys -> BalancedRounds.yieldToProse(keys, job) && !others.isEmpty())
+        .filter(keys -> choices().stream().anyMatch(each -> ProseRule.mayChangeRounds(keys, each)))
+        .filter(any -> others.stream().anyMatch(each -> each.schedule() == null))
         .map(any -> new Submission(others.get(0), others, openKeys, stated));
   }
 

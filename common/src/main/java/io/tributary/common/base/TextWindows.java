@@ -39,12 +39,25 @@ public final class TextWindows {
         Objects.requireNonNullElse(model.head().window(), Integer.MAX_VALUE));
   }
 
+  /**
+   * Returns the tokens of a sequence for which an engine plans its memory. A language model's
+   * conversation may be longer, and then takes more.
+   */
+  public static int planned(TextModelConfig model) {
+    return model.head().languageModel() ? length(model) : model.contextLength();
+  }
+
+  /** Whether the model answers a long text in windows. A language model only trains in them. */
+  public static boolean areInAnswers(TextModelConfig model) {
+    return model.head().window() != null && !model.head().languageModel();
+  }
+
   /** Whether a long text's logits are the mean of its windows'. */
   public static boolean arePooled(TextModelConfig model) {
     return model.head().window() != null && !model.head().perToken();
   }
 
-  /** Whether the model can have a window. */
+  /** Whether the model can answer in windows. */
   public static boolean suit(TransformerConfig model) {
     return model.base() != null
         && model.base().vision() == null

@@ -3,6 +3,7 @@ package io.tributary.common.base;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.SiteSteps;
 import io.tributary.common.job.JobSpec;
+import java.util.Objects;
 import org.jspecify.annotations.NullMarked;
 
 /** How many steps a site takes where the defaults of fine-tuning leave that to its data. */
@@ -25,10 +26,13 @@ public final class TunedDefaults {
     if (!followsData(job) || local.steps() == null) {
       return local;
     }
-    SiteSteps range = local.siteSteps();
+    SiteSteps range = Objects.requireNonNullElse(local.siteSteps(), BY_DATA);
     long stepsOfPass = (examples - 1) / local.batchSize() + 1;
     long steps = Math.min(local.steps(), stepsOfPass);
-    if (spreadsPasses(job)) {
+    if (job.schedule() != null) {
+      long share = (BalancedRounds.steps(job, examples) - 1) / Math.max(1, job.rounds()) + 1;
+      steps = Math.max(local.steps(), share);
+    } else if (spreadsPasses(job)) {
       steps =
           Math.max(steps, (stepsOfPass * range.minPasses() - 1) / Math.max(1, job.rounds()) + 1);
     }
@@ -44,6 +48,7 @@ public final class TunedDefaults {
 
   /** Whether each round continues in a site's examples where the last one stopped. */
   public static boolean spreadsPasses(JobSpec job) {
-    return job.local().siteSteps() != null && job.local().siteSteps().minPasses() != null;
+    return job.schedule() != null
+        || (job.local().siteSteps() != null && job.local().siteSteps().minPasses() != null);
   }
 }

@@ -145,6 +145,13 @@ public record ModelHistory(Origin origin, List<TrainingJob> jobs) {
         .reduce((earlier, later) -> later);
   }
 
+  /** Whether its last job has taught it to write a think block before an answer. */
+  public boolean thinks() {
+    return lastJob().stream()
+        .flatMap(TrainingJob::notes)
+        .anyMatch(note -> note.kind() == PlanNote.Kind.THINKS);
+  }
+
   public ModelPrivacy privacy() {
     return ModelPrivacy.of(origin, jobs);
   }

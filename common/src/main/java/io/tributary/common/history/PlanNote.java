@@ -45,6 +45,12 @@ public record PlanNote(
     VALUES_LACKING,
     @JsonProperty("prose")
     PROSE,
+    @JsonProperty("conversations-cut")
+    CONVERSATIONS_CUT,
+    @JsonProperty("conversations-uncounted")
+    CONVERSATIONS_UNCOUNTED,
+    @JsonProperty("thinks")
+    THINKS,
     @JsonProperty("fallback-for-release")
     FALLBACK_FOR_RELEASE,
     @JsonProperty("fallback-for-policy")
@@ -97,7 +103,14 @@ public record PlanNote(
 
   /** Whether it is a warning, and does not only inform. */
   public boolean warns() {
-    return !Set.of(Kind.PROSE, Kind.MERGED, Kind.POOLED_CELLS, Kind.VALUES_ADDED).contains(kind);
+    return !Set.of(
+            Kind.PROSE,
+            Kind.CONVERSATIONS_UNCOUNTED,
+            Kind.THINKS,
+            Kind.MERGED,
+            Kind.POOLED_CELLS,
+            Kind.VALUES_ADDED)
+        .contains(kind);
   }
 
   /**
@@ -141,6 +154,12 @@ public record PlanNote(
                   .formatted(listed(keys), who, why);
           case PROSE ->
               "The job makes a few long rounds in place of balanced ones, because the texts are prose at every site that tells. If answers must be exact, state rounds: 20.";
+          case CONVERSATIONS_CUT -> "Not all conversations are learned whole at " + who + why + ".";
+          case CONVERSATIONS_UNCOUNTED ->
+              "Some conversations may be too long for model.context-length at %s%s. A site counts their tokens once it has the model, and `job show` then says how many are cut off."
+                  .formatted(who, why);
+          case THINKS ->
+              "Most answers of a site have a think block, so the trained model thinks before it answers.";
           case FALLBACK_FOR_RELEASE ->
               earlier
                   + "of an older release at %s. For today's defaults, upgrade there, or name only the other sites under `sites`."

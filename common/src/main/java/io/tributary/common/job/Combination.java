@@ -142,6 +142,33 @@ record Combination(
     }
   }
 
+  void requireFitForSchedule(Objective objective) {
+    String schedule = "schedule balanced";
+    forbid(
+        model.base() == null || objective != Objective.LANGUAGE_MODEL,
+        schedule,
+        "this model",
+        "it is for a causal language model with model.from; leave it out");
+    // Which tokens are rare depends on the other records, which DP-SGD's proof rules out.
+    forbid(
+        privacy != null && privacy.protect() == PrivacyRules.Protect.RECORD,
+        schedule,
+        "privacy.protect record",
+        "DP-SGD has its own steps; leave the schedule out");
+    String passes = "set schedule.passes, which counts the passes of the whole job";
+    forbid(local.epochs() != null, schedule, "local.epochs", passes);
+    forbid(
+        local.siteSteps() != null && local.siteSteps().minPasses() != null,
+        schedule,
+        "local.site-steps.min-passes",
+        passes);
+    forbid(
+        aggregation.rule() instanceof WeightedMean,
+        schedule,
+        "aggregation.rule weighted-mean",
+        "a large site already counts by its steps; take unweighted-mean");
+  }
+
   boolean allowsSolvedHead(DataRules data) {
     return new HeadObstacles(
             model,

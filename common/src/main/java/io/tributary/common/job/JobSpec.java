@@ -70,6 +70,8 @@ import java.util.regex.Pattern;
  * @param study the study that it belongs to, which decides who may see it at the coordinator
  * @param validationSites sites that train on nothing, and score the finished model on all of their
  *     records; default: none
+ * @param schedule how a language model's steps are spread over sites and rounds; default: as {@code
+ *     local} says
  */
 @ReadAs(TaskJobs.Reading.class)
 @JsonIgnoreProperties(DefaultsVersion.KEY) // it chooses the other values, and no site gets it
@@ -96,7 +98,8 @@ public record JobSpec(
     String purpose,
     String reference,
     String study,
-    List<String> validationSites) {
+    List<String> validationSites,
+    ScheduleRules schedule) {
 
   /** More rounds than this is a typing error. */
   public static final int MAX_ROUNDS = 1_000_000;
@@ -130,6 +133,58 @@ public record JobSpec(
     public String toString() {
       return name().toLowerCase(Locale.ROOT);
     }
+  }
+
+  /** A job without a schedule. */
+  public JobSpec(
+      String name,
+      Long seed,
+      Integer rounds,
+      Objective objective,
+      ModelSpec model,
+      DataRules data,
+      LocalTraining local,
+      RoundRules round,
+      UpdateRules update,
+      AggregationRules aggregation,
+      ServerRules server,
+      Keep keep,
+      Integer stopAfter,
+      PrivacyRules privacy,
+      EvaluationRules evaluate,
+      AlgorithmRules algorithm,
+      AnalysisRules analysis,
+      String dataset,
+      List<String> sites,
+      String purpose,
+      String reference,
+      String study,
+      List<String> validationSites) {
+    this(
+        name,
+        seed,
+        rounds,
+        objective,
+        model,
+        data,
+        local,
+        round,
+        update,
+        aggregation,
+        server,
+        keep,
+        stopAfter,
+        privacy,
+        evaluate,
+        algorithm,
+        analysis,
+        dataset,
+        sites,
+        purpose,
+        reference,
+        study,
+        validationSites,
+        null);
   }
 
   /** A job without sites that only validate. */
@@ -463,6 +518,10 @@ public record JobSpec(
             privacy,
             evaluate);
     combination.requireFit();
+    schedule = schedule == null || schedule.name() == ScheduleRules.Name.PLAIN ? null : schedule;
+    if (schedule != null) {
+      combination.requireFitForSchedule(objective);
+    }
     boolean noisy = privacy != null && privacy.protect() == PrivacyRules.Protect.RECORD;
     if (local.head() == LocalTraining.Head.CONTINUED
         || (local.head() == LocalTraining.Head.NOISY && !noisy)) {
@@ -619,7 +678,8 @@ public record JobSpec(
         purpose,
         reference,
         study,
-        validationSites);
+        validationSites,
+        schedule);
   }
 
   /** The same job with other local training. */
@@ -939,6 +999,7 @@ public record JobSpec(
     private String reference;
     private String study;
     private List<String> validationSites;
+    private ScheduleRules schedule;
 
     private Builder() {}
 
@@ -1057,6 +1118,11 @@ public record JobSpec(
       return this;
     }
 
+    public Builder schedule(ScheduleRules schedule) {
+      this.schedule = schedule;
+      return this;
+    }
+
     /** Makes the record, with the checks of its constructor. */
     public JobSpec build() {
       return new JobSpec(
@@ -1082,7 +1148,8 @@ public record JobSpec(
           purpose,
           reference,
           study,
-          validationSites);
+          validationSites,
+          schedule);
     }
   }
 }

@@ -123,8 +123,8 @@ public record HeadRules(
       Checks.absent(
           "data.pairs", pairs, "classification, multi-label and regression with model.from");
     }
-    if (kind.languageModel() || pairs != null) {
-      Checks.absent("model.head.window", window, "classifiers and taggers of single texts");
+    if (pairs != null) {
+      Checks.absent("model.head.window", window, "models of single texts");
     } else if (window != null) {
       Checks.range("model.head.window", window, 1, TransformerConfig.MAX_SIZE);
     }

@@ -123,6 +123,9 @@ public final class OlderClones {
     }
     boolean steps = set.contains("local.steps");
     boolean epochs = set.contains("local.epochs");
+    if ((steps || epochs || noisy) && set.stream().noneMatch(key -> key.startsWith("schedule"))) {
+      clone.remove("schedule");
+    }
     if (set.contains("local") || !(steps || epochs || noisy)) {
       return;
     }

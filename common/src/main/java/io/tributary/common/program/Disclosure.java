@@ -1,6 +1,7 @@
 package io.tributary.common.program;
 
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Objective;
 import io.tributary.common.job.internal.keys.SiteValues;
 import java.util.List;
 import java.util.stream.Stream;
@@ -52,7 +53,9 @@ public enum Disclosure {
   REMARKS("A site reports its steward's decisions with their reasons."),
   LIMITS(
       "So that a job can be planned while a site is away, it tells its limits of rounds and bytes, the digests that it has pinned or approved, and whether it gives exact sums of a table."),
-  SEED("A site reports whether it has overridden the seed of its own trainer.");
+  SEED("A site reports whether it has overridden the seed of its own trainer."),
+  CONVERSATION_FIT(
+      "For a language model without differential privacy, a site reports whether most of its answers have a think block. If it gives statistics, it adds the percentages of its conversations that are too long or left out, and the length that its memory allows.");
 
   private final String text;
 
@@ -78,6 +81,13 @@ public enum Disclosure {
   public static List<Disclosure> ofValidation(boolean noisy, boolean withScores) {
     Disclosure loss = noisy ? NOISY_VALIDATION : VALIDATION;
     return withScores ? List.of(loss, noisy ? NOISY_SCORE : SCORES) : List.of(loss);
+  }
+
+  /** Whether {@link #CONVERSATION_FIT} may leave for a job. */
+  public static boolean describesConversations(JobSpec job) {
+    return job.model().base() != null
+        && !job.protectsRecords()
+        && (job.objective() == Objective.LANGUAGE_MODEL || job.objective() == Objective.INFILLING);
   }
 
   /** Returns what may leave outside of a job's rounds. */
@@ -112,7 +122,8 @@ public enum Disclosure {
                 ? List.of(POOLED_COUNTS)
                 : job.analysis() == null ? ofValidation(noisy, true) : List.<Disclosure>of(),
             outsideRounds(noisy),
-            Trait.POOLED_CELLS.holdsFor(job) ? List.of(OWN_SCORES) : List.<Disclosure>of())
+            Trait.POOLED_CELLS.holdsFor(job) ? List.of(OWN_SCORES) : List.<Disclosure>of(),
+            describesConversations(job) ? List.of(CONVERSATION_FIT) : List.<Disclosure>of())
         .flatMap(List::stream)
         .filter(each -> each != COMMON_VALUES || SiteValues.mayEnter(job))
         .toList();

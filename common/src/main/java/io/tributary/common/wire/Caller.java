@@ -145,6 +145,9 @@ public record Caller(
   /** The same for a {@code data.held-out-share} of 1 with texts, or with a pretrained model. */
   public static final String WHOLE_VALIDATION = "whole-validation/1";
 
+  /** It knows {@code schedule}, and a language model's {@code model.head.window}. */
+  public static final String SCHEDULES = "schedules/1";
+
   /** All that this version knows. */
   public static final List<String> CAPABILITIES =
       List.of(
@@ -181,6 +184,7 @@ public record Caller(
           CLASS_NAMES,
           BEGIN_TOKENS,
           MIN_PASSES,
+          SCHEDULES,
           TRAINER_SETTINGS,
           TASK_JOBS,
           STUDIES);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.tributary.common.wire.v1.Catalogue;
 import io.tributary.common.wire.v1.CheckAnswer;
+import io.tributary.common.wire.v1.ConversationFit;
 import io.tributary.common.wire.v1.DatasetLimits;
 import io.tributary.common.wire.v1.JobRemark;
 import io.tributary.common.wire.v1.SiteLimits;
@@ -48,7 +49,8 @@ class DisclosureTest {
                     JobRemark.getDescriptor(),
                     Catalogue.getDescriptor(),
                     SiteLimits.getDescriptor(),
-                    DatasetLimits.getDescriptor())
+                    DatasetLimits.getDescriptor(),
+                    ConversationFit.getDescriptor())
                 .map(
                     message ->
                         message.getFields().stream()
@@ -56,10 +58,11 @@ class DisclosureTest {
                             .collect(Collectors.joining(" "))))
         .as("describe the new field in Disclosure, and then list it here")
         .containsExactly(
-            "id usable_rows missing_columns unknown_values other_units reason obstacle rough_examples unseen_values filled_values prose merged_columns lacking least_cell common_values",
+            "id usable_rows missing_columns unknown_values other_units reason obstacle rough_examples unseen_values filled_values prose merged_columns lacking least_cell common_values conversations",
             "job_digest verdict reason labels mixes_seeds",
             "datasets remarks limits",
             "datasets approved_jobs",
-            "name max_rounds max_bytes jobs models unsolved_methods");
+            "name max_rounds max_bytes jobs models unsolved_methods",
+            "cut_percent left_out_percent max_tokens long_in_bytes_percent thinks");
   }
 }

@@ -216,12 +216,15 @@ public final class BestRound {
   }
 
   private String adviceOn(AnswerShares shares) {
-    return shares.warnings().isEmpty()
-            || job.rounds() == 0
-            || job.model().base() == null
-            || BalancedRounds.areIn(job)
+    if (shares.warnings().isEmpty() || job.rounds() == 0 || job.model().base() == null) {
+      return "";
+    } else if (job.schedule() != null) {
+      return "\nTo give a small site more steps, raise schedule.min-steps from %d."
+          .formatted(job.schedule().minSteps());
+    }
+    return BalancedRounds.areIn(job)
         ? ""
-        : "\nThis job has no balanced rounds, which help a small site: see Defaults of fine-tuning in docs/reference/jobs.md.";
+        : "\nThis job has no balanced rounds, which help a small site: see `schedule` in docs/reference/jobs.md.";
   }
 
   /** Says that a model is the best checkpoint, if it is, and how it was chosen. */
@@ -289,7 +292,9 @@ public final class BestRound {
             ? ". The job kept the best model."
             : job.local() != null && job.local().classWeights() != null
                 ? ". That loss ignores the class weights, so the job kept the last model."
-                : ". The job kept the last model; with `keep: best` it keeps the best.")
+                : job.schedule() != null
+                    ? ". The job kept the last model, because generated answers usually still improve while the loss rises."
+                    : ". The job kept the last model; with `keep: best` it keeps the best.")
         + otherScorers().map(how -> "\n" + WARNING + how).orElse("");
   }
 }

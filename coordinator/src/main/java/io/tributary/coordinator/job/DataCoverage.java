@@ -2,8 +2,8 @@ package io.tributary.coordinator.job;
 
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.UnweightedMean;
-import io.tributary.common.base.BalancedRounds;
 import io.tributary.common.base.FittedRounds;
+import io.tributary.common.base.ProseRule;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.exchange.Exchanges;
@@ -144,7 +144,7 @@ public final class DataCoverage {
             && stated.get().filter(keys -> FittedRounds.applies(keys, job)).isPresent()
         ? Optional.of(
             "The job makes more and shorter rounds if a site turns out to be large."
-                + (BalancedRounds.areIn(job)
+                + (ProseRule.appliesTo(job)
                     ? " It makes fewer rounds and passes if the sites have only prose."
                     : ""))
         : Optional.empty();
@@ -219,7 +219,7 @@ public final class DataCoverage {
     }
     return TunedDefaults.spreadsPasses(job)
         ? "Over all rounds, a site reads all its training examples at least "
-            + times(local.siteSteps().minPasses())
+            + times(FittedRounds.passes(job))
             + "."
         : String.format(
             Locale.ROOT,

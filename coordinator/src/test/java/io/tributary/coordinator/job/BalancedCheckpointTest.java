@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 
 /** Which round a language model's default job keeps, with a large site and a small one. */
 class BalancedCheckpointTest {
+  private static final String BEST = "keep: best";
   private static final int EXACT = 20;
   private static final int PROSE = 200;
 
@@ -75,21 +76,23 @@ class BalancedCheckpointTest {
   void theSmallSiteCountsAsMuchExceptUnderEarlierDefaults() {
     RoundRecord[] rounds = {round(1, PROSE, 2.0, 0, 2.0, 0), round(2, PROSE, 1.9, 0, 2.5, 0)};
 
-    assertThat(kept("", rounds)).isEqualTo(1);
+    assertThat(kept(BEST, rounds)).isEqualTo(1);
+    assertThat(kept("defaults: 0.4.0", rounds)).isEqualTo(1);
+    assertThat(kept("", rounds)).as("the schedule keeps the last").isEqualTo(2);
     assertThat(kept("defaults: 0.3.0", rounds)).isEqualTo(2);
   }
 
   @Test
   void exactAnswersOutweighARisingLossButStockAnswersInProseDoNot() {
-    assertThat(kept("", round(1, EXACT, 0.2, 100, 0.2, 5), round(2, EXACT, 0.3, 100, 0.3, 4)))
+    assertThat(kept(BEST, round(1, EXACT, 0.2, 100, 0.2, 5), round(2, EXACT, 0.3, 100, 0.3, 4)))
         .isEqualTo(2);
-    assertThat(kept("", round(1, PROSE, 1.2, 50, 1.2, 2), round(2, PROSE, 1.3, 55, 1.3, 3)))
+    assertThat(kept(BEST, round(1, PROSE, 1.2, 50, 1.2, 2), round(2, PROSE, 1.3, 55, 1.3, 3)))
         .isEqualTo(1);
   }
 
   @Test
   void aRoundThatForgetsTheSmallSiteIsNotKept() {
-    assertThat(kept("", round(1, EXACT, 0.2, 100, 0.2, 8), round(2, EXACT, 0.1, 130, 0.6, 1)))
+    assertThat(kept(BEST, round(1, EXACT, 0.2, 100, 0.2, 8), round(2, EXACT, 0.1, 130, 0.6, 1)))
         .isEqualTo(1);
   }
 }

@@ -7,6 +7,7 @@ import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.task.CheckAnswers;
 import io.tributary.client.train.internal.data.PooledRows;
 import io.tributary.common.base.BalancedRounds;
+import io.tributary.common.base.ProseRule;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.ConfigReader;
@@ -128,7 +129,7 @@ record ScenarioPlan(
 
   /** Such sites accept everything, so only their sizes and their kind of texts count. */
   private Planned withoutPolicy(Submission all, Optional<JobSpec> begun, @Nullable String asked) {
-    Optional<Submission> prose = all.forProse();
+    Optional<Submission> prose = all.forProse().filter(any -> ProseRule.appliesTo(all.job()));
     Submission job =
         new Submission(
             all.job(), prose.map(Submission::job).stream().toList(), Set.of(), all.stated());
@@ -141,8 +142,7 @@ record ScenarioPlan(
               listener.note(
                   PlanNote.of(PlanNote.Kind.PROSE, List.of(), List.of(), null, null).text()));
       return new Planned(
-          onProse.orElse(job).withRoundsOf(kept).job(),
-          new SiteTerms(asked, none, Set.of(), List.of()));
+          onProse.orElse(job).sizedAs(kept).job(), new SiteTerms(asked, none, Set.of(), List.of()));
     }
     Map<SiteName, CheckAnswer> answers = new HashMap<>();
     return told(
@@ -151,7 +151,7 @@ record ScenarioPlan(
                 (each, site) ->
                     answers.computeIfAbsent(
                         site.getKey(),
-                        any -> CheckAnswers.sizeAndProse(each, site.getValue().data().get())))
+                        any -> CheckAnswers.withoutPolicy(each, site.getValue().data().get())))
             .outline(),
         job.job(),
         asked,

@@ -8,6 +8,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.policy.FileDigests;
+import io.tributary.common.wire.Caller;
 import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
 import io.tributary.training.jobs.JobFiles;
@@ -28,6 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 class BalancedRoundsTest extends Consortium {
   private boolean exactAtA = true;
+  private boolean olderD;
 
   @BeforeEach
   void writeDecoder() throws IOException {
@@ -47,6 +49,10 @@ class BalancedRoundsTest extends Consortium {
   }
 
   private JobSpec ranAtAllSites() throws IOException {
+    return ranAtAllSites("");
+  }
+
+  private JobSpec ranAtAllSites(String keys) throws IOException {
     // All sites have plain text, so the other answer is made on the wire.
     passes =
         passes.and(
@@ -59,7 +65,7 @@ class BalancedRoundsTest extends Consortium {
     startCoordinator();
     SITES.subList(0, 4).forEach(this::start);
     time.advance(1_000);
-    submit(file("", 2), 4);
+    submit(file(keys, 2), 4);
     completes("job");
     assertThat(trainedBy("job")).containsExactly("a", "b", "c", "d");
     return row().spec();
@@ -88,11 +94,36 @@ class BalancedRoundsTest extends Consortium {
   }
 
   @Test
-  void sitesWithOnlyProseGetAFewLongRounds() throws IOException {
+  void underTheDefaultsOf040SitesWithOnlyProseGetAFewLongRounds() throws IOException {
     exactAtA = false;
 
-    assertThat(ranAtAllSites()).isEqualTo(file("defaults: 0.3.0", 4));
+    assertThat(ranAtAllSites("defaults: 0.4.0")).isEqualTo(file("defaults: 0.3.0", 4));
     assertThat(notes("job")).contains("texts are prose").doesNotContain("earlier defaults");
+  }
+
+  @Test
+  void aNewJobKeepsItsScheduleOnProseAndAsksNoSiteForItsKindOfTexts() throws IOException {
+    exactAtA = false;
+
+    assertThat(ranAtAllSites().schedule()).isNotNull();
+    assertThat(said).noneMatch(message -> message.getCheckAnswer().hasProse());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aSiteOf040GetsTheJobThatItsReleaseWouldRun(boolean exact) throws IOException {
+    exactAtA = exact;
+    olderD = true;
+
+    assertThat(ranAtAllSites()).isEqualTo(file(exact ? "defaults: 0.4.0" : "defaults: 0.3.0", 4));
+    assertThat(notes("job")).contains("older release at d");
+  }
+
+  @Override
+  List<String> capabilities(String site) {
+    return super.capabilities(site).stream()
+        .filter(each -> !(olderD && site.equals("d") && each.equals(Caller.SCHEDULES)))
+        .toList();
   }
 
   @Test
@@ -107,7 +138,7 @@ class BalancedRoundsTest extends Consortium {
           return true;
         };
 
-    ranAtAllSites();
+    ranAtAllSites("defaults: 0.4.0");
 
     assertThat(told).containsExactlyInAnyOrder("a", "b", "c");
   }

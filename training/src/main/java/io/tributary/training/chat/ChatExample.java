@@ -75,7 +75,7 @@ public final class ChatExample {
    * Sets an empty sequence of a batch. Targets go by position, so an end token that also pads is
    * learned.
    */
-  void fill(TokenBatch batch, int sequence) {
+  void fill(TokenBatch batch, int sequence, int contextLength) {
     for (int i = 0; i < source.length; i++) {
       batch.setSource(sequence, i, source[i]);
     }
@@ -84,7 +84,7 @@ public final class ChatExample {
       batch.setTarget(sequence, i, targets.get(i + 1) ? tokens[i + 1] : TokenBatch.NO_TARGET);
     }
     // Nobody knows whether the rest of an answer that is cut off would be right.
-    boolean endsInAnswer = cut && tokens.length > batch.length();
+    boolean endsInAnswer = cut && tokens.length > contextLength;
     int last = tokens.length - 1;
     batch.setAnswersEnd(
         sequence, endsInAnswer ? targets.previousClearBit(last) : Math.max(0, last));

@@ -110,9 +110,20 @@ public final class ChatExamples implements RecordExamples {
       int index, boolean whole, RandomGenerator random, TokenBatch batch, Runnable filled) {
     if (isUsable(index)) {
       batch.clear();
-      example(index).fill(batch, 0);
+      example(index).fill(batch, 0, contextLength);
       filled.run();
     }
+  }
+
+  /** Returns the conversations that {@link #split} trains on. */
+  public IntStream training(double heldOutShare, long seed) {
+    int[] usable = IntStream.range(0, hashes.length).filter(this::isUsable).toArray();
+    return IntStream.of(split(usable, heldOutShare, seed).training()).map(i -> usable[i]);
+  }
+
+  private HeldOutSplit split(int[] usable, double heldOutShare, long seed) {
+    return new HeldOutSplit(
+        usable.length, i -> IntStream.of(hashes[usable[i]]), heldOutShare, seed);
   }
 
   /**
@@ -130,9 +141,9 @@ public final class ChatExamples implements RecordExamples {
                   hashes.length,
                   leftOut.isEmpty() ? "" : " (" + String.join("; ", leftOut.keySet()) + ")"));
     }
-    HeldOutSplit split =
-        new HeldOutSplit(usable.length, i -> IntStream.of(hashes[usable[i]]), heldOutShare, seed);
-    Examples.Filler filler = (i, batch, sequence) -> example(usable[i]).fill(batch, sequence);
+    HeldOutSplit split = split(usable, heldOutShare, seed);
+    Examples.Filler filler =
+        (i, batch, sequence) -> example(usable[i]).fill(batch, sequence, contextLength);
     return new ExampleSource.Of(
         contextLength,
         Examples.of(split.training(), filler),

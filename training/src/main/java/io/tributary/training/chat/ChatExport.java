@@ -16,17 +16,24 @@ import java.util.stream.Stream;
 public final class ChatExport {
   private final TextModelConfig model;
   private final ChatFiles files;
+  private final boolean thinks;
 
-  /** Of a model and its files. */
+  /** Of a model that answers at once. */
   public ChatExport(TextModelConfig model, ChatFiles files) {
+    this(model, files, false);
+  }
+
+  /** Of a model and its files; {@code thinks} says whether it was trained to think first. */
+  public ChatExport(TextModelConfig model, ChatFiles files, boolean thinks) {
+    this.thinks = thinks;
     this.model = model;
     this.files = files;
   }
 
   /** Changes the files of a base model where its job has stated another format than theirs. */
-  public static void restate(TextModelConfig model, Map<String, byte[]> smallFiles)
+  public static void restate(TextModelConfig model, boolean thinks, Map<String, byte[]> smallFiles)
       throws IOException {
-    ChatExport chat = new ChatExport(model, ChatFiles.of(model.base()));
+    ChatExport chat = new ChatExport(model, ChatFiles.of(model.base()), thinks);
     if (chat.stated().isEmpty()) {
       return;
     }
@@ -70,10 +77,11 @@ public final class ChatExport {
    * one.
    */
   public String template() {
-    return stated()
-        .map(FormatTemplate::of)
-        .or(() -> files.template().map(this::asFineTuned))
-        .orElseGet(() -> FormatTemplate.of(ChatFormats.plain(files)));
+    return (thinks ? FormatTemplate.THINKS_BY_DEFAULT : "")
+        + stated()
+            .map(thinks ? FormatTemplate::inBothModes : FormatTemplate::of)
+            .or(() -> files.template().map(this::asFineTuned))
+            .orElseGet(() -> FormatTemplate.of(ChatFormats.plain(files)));
   }
 
   /** Left alone, Llama 3 and Granite would write today's date, and Qwen3 would think first. */

@@ -83,6 +83,14 @@ public final class ChatText {
     return text;
   }
 
+  /** Whether a message is a learned answer whose think block is not empty. */
+  public static boolean learnsToThink(Message message) {
+    int end = message.content().indexOf(THINK_END);
+    return message.learned()
+        && end >= 0
+        && !afterLast(message.content().substring(0, end), THINK).isBlank();
+  }
+
   /** What a prompt ends with. */
   static String beforeAnswer(ChatFormat format, boolean thinks) {
     String atOnce = format.reasoning() ? NO_REASONING : thinking(format).skip();

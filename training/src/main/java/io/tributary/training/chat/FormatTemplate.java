@@ -32,12 +32,21 @@ final class FormatTemplate {
       {%- endfor %}
       """;
 
+  /** Goes before the template of a model that was trained to think. */
+  static final String THINKS_BY_DEFAULT =
+      "{%- if think is not defined %}{% set think = enable_thinking is not defined or enable_thinking %}{% endif -%}\n";
+
   private FormatTemplate() {}
 
   static String of(ChatFormat format) {
-    return format.thinking() == null
-        ? of(format, false)
-        : MODE + when("mode.thinks", of(format, true)) + when("not mode.thinks", of(format, false));
+    return format.thinking() == null ? of(format, false) : inBothModes(format);
+  }
+
+  /** A template in which the variable {@code think} lets the model write its think block. */
+  static String inBothModes(ChatFormat format) {
+    return MODE
+        + when("mode.thinks", of(format, true))
+        + when("not mode.thinks", of(format, false));
   }
 
   /**

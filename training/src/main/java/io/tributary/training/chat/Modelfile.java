@@ -34,11 +34,13 @@ public final class Modelfile {
   private Modelfile() {}
 
   /** Writes it beside a GGUF file, under a name that overwrites nothing, and returns that. */
-  public static Path write(TextModelConfig model, Path tokenizer, Path gguf) throws IOException {
+  public static Path write(TextModelConfig model, boolean thinks, Path tokenizer, Path gguf)
+      throws IOException {
     String name = String.valueOf(gguf.getFileName());
     String from = name.matches("[\\w.-]+") ? "./" + name : "\"./" + name + "\"";
     byte[] text =
-        ("FROM " + from + "\n" + settings(model, tokenizer)).getBytes(StandardCharsets.UTF_8);
+        ("FROM " + from + "\n" + settings(model, thinks, tokenizer))
+            .getBytes(StandardCharsets.UTF_8);
     Path file = gguf.resolveSibling(NAME);
     for (int taken = 1; Files.exists(file, LinkOption.NOFOLLOW_LINKS); taken++) {
       if (Files.isRegularFile(file)
@@ -52,7 +54,7 @@ public final class Modelfile {
     return file;
   }
 
-  private static String settings(TextModelConfig model, Path tokenizer) {
+  private static String settings(TextModelConfig model, boolean thinks, Path tokenizer) {
     // Ollama's own penalty would make even greedy answers differ from ours.
     String sampling = "PARAMETER repeat_penalty 1\n";
     if (ChatEncoder.readsBytes(model) && model.vocabularySize() == ByteVocabulary.SIZE) {
@@ -67,7 +69,7 @@ public final class Modelfile {
     ChatFormat plain = ChatFormats.plain(files);
     ChatFormat format = known.orElse(plain);
     return "TEMPLATE \"\"\""
-        + template(format, plain.begin())
+        + template(format, thinks, plain.begin())
         + "\"\"\"\n"
         + sampling
         + ChatFormats.endOfTurn(format, files.tokenizer().added())
@@ -81,8 +83,8 @@ public final class Modelfile {
   }
 
   /** Leaves out {@code added}, the begin token that Ollama's tokenizer puts first. */
-  static String template(ChatFormat stated, String added) {
-    ChatFormat format = ChatText.inMode(stated, false);
+  static String template(ChatFormat stated, boolean thinks, String added) {
+    ChatFormat format = ChatText.inMode(stated, thinks);
     StringBuilder out = new StringBuilder("{{- $afterSystem := false }}\n");
     out.append(
         printed(format.begin().substring(format.begin().startsWith(added) ? added.length() : 0)));
@@ -109,7 +111,7 @@ public final class Modelfile {
           when("eq .Role \"" + role + "\"", before + "{{- .Content }}\n" + printed(turn.after())));
     }
     return out.append("{{- $afterSystem = eq .Role \"system\" }}\n{{- end }}\n")
-        .append(printed(ChatText.beforeAnswer(stated, false)))
+        .append(printed(ChatText.beforeAnswer(stated, thinks)))
         .toString()
         .strip();
   }

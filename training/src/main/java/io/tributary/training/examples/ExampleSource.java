@@ -7,7 +7,7 @@ import java.util.function.BiFunction;
  * same in every round and after every restart, hidden tokens included.
  */
 public interface ExampleSource {
-  /** T of the model that it is for. */
+  /** The most tokens of an example. */
   int contextLength();
 
   /** Examples of one epoch: the weight of the site's update. */

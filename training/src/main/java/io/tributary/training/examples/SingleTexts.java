@@ -1,5 +1,6 @@
 package io.tributary.training.examples;
 
+import io.tributary.common.base.TextWindows;
 import io.tributary.common.config.Checks;
 import io.tributary.common.job.JobSpec;
 import io.tributary.training.engine.TokenBatch;
@@ -27,7 +28,7 @@ public final class SingleTexts implements RecordExamples {
     this.tokens = tokens;
     this.marks = marks;
     this.texts = texts;
-    int contextLength = job.model().textConfig().contextLength();
+    int contextLength = TextWindows.planned(job.model().textConfig());
     Checks.atLeast("model.context-length", contextLength, marks.around() + 1);
     // Too few tokens are no reason to refuse: then no text has a window, and these are never read.
     TextTokens all = tokens.size() < 2 ? TextTokens.ofIds(new int[2]) : tokens;

@@ -8,11 +8,8 @@ public final class UnitedExamples {
   private UnitedExamples() {}
 
   public static ExampleSource of(ExampleSource first, ExampleSource second) {
-    if (first.contextLength() != second.contextLength()) {
-      throw new IllegalArgumentException("both sources must be for the same context length");
-    }
     return new ExampleSource.Of(
-        first.contextLength(),
+        Math.max(first.contextLength(), second.contextLength()),
         Math.addExact(first.trainingCount(), second.trainingCount()),
         (seed, epoch) -> joined(first.training(seed, epoch), second.training(seed, epoch)),
         joined(first.heldOut(), second.heldOut()),

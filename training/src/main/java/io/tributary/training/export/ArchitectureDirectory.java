@@ -38,7 +38,7 @@ final class ArchitectureDirectory {
         PoolingLayer.of(config, config.base().architecture().type(), plan.type());
     BaseSource base = BaseSource.of(config.base());
     Map<String, byte[]> files = base.smallFiles();
-    ChatExport.restate(config, files);
+    ChatExport.restate(config, plan.thinks(), files);
     ImageProcessor.restate(config.base().vision(), files);
     ObjectNode padding = Json.MAPPER.createObjectNode();
     files.remove("config.json");

@@ -18,7 +18,7 @@ final class CardAnswers {
   /** Returns Python that follows the loading of {@code tokenizer} and {@code model}. */
   static String code(TransformerConfig model, Optional<Double> threshold) {
     String windows =
-        model.head().window() == null
+        !TextWindows.areInAnswers(model)
             ? ""
             : model.head().perToken()
                 ? tagger(TextWindows.length(model))

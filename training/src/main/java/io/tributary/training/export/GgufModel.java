@@ -33,17 +33,20 @@ final class GgufModel implements Plan {
   private final String name;
   private final TransformerConfig config;
   private final WeightType type;
+  private final Path tokenizer;
   private final GgufVocabulary vocabulary;
   private final String architecture;
 
-  private GgufModel(String name, TransformerConfig config, WeightType type, Path tokenizer) {
+  private GgufModel(
+      String name, TransformerConfig config, WeightType type, Path tokenizer, boolean thinks) {
     this.name = name;
+    this.tokenizer = tokenizer;
     this.config = config;
     this.type = type;
     this.vocabulary =
         ChatEncoder.readsBytes(config) && config.vocabularySize() == ByteVocabulary.SIZE
             ? new GgufBytes()
-            : new GgufTokenizer(config, ChatFiles.of(config, tokenizer));
+            : new GgufTokenizer(config, ChatFiles.of(config, tokenizer), thinks);
     this.architecture =
         LlamaRelative.of(config)
             .map(GgufModel::architecture)
@@ -73,7 +76,12 @@ final class GgufModel implements Plan {
     } else {
       var unusedChecked = TokenizerChoice.of((TransformerConfig) config, tokenizer, false);
     }
-    return new GgufModel(name, (TransformerConfig) config, type, tokenizer);
+    return new GgufModel(name, (TransformerConfig) config, type, tokenizer, false);
+  }
+
+  @Override
+  public Plan thinking() {
+    return new GgufModel(name, config, type, tokenizer, true);
   }
 
   /** llama.cpp would ignore biases in Qwen3, and Llama 3's scaling in Qwen, Gemma and SmolLM3. */

@@ -30,9 +30,9 @@ final class GgufTokenizer implements GgufVocabulary {
   private final List<String> tokens = new ArrayList<>();
   private final List<Integer> types;
 
-  GgufTokenizer(TextModelConfig model, ChatFiles files) {
+  GgufTokenizer(TextModelConfig model, ChatFiles files, boolean thinks) {
     this.files = files;
-    this.chat = new ChatExport(model, files);
+    this.chat = new ChatExport(model, files, thinks);
     try {
       json = Json.MAPPER.readTree(files.tokenizer().json());
     } catch (JsonProcessingException e) {

@@ -167,7 +167,7 @@ public final class ModelExport {
               + ": take safetensors or peft, or gguf for Llama and its relatives");
     }
     return new ModelExport(
-        name, config, new TunedDirectory(config, classes, type, format == Format.PEFT));
+        name, config, new TunedDirectory(config, classes, type, format == Format.PEFT, false));
   }
 
   /**
@@ -179,7 +179,7 @@ public final class ModelExport {
     ModelHistory history = Histories.of(model);
     return new ModelExport(
         config,
-        plan,
+        history.thinks() ? plan.thinking() : plan,
         new Provenance(
             model.description().run(), nameSites ? history : history.withoutSiteNames()));
   }
@@ -253,6 +253,11 @@ public final class ModelExport {
   interface Plan {
     /** Whether it makes a directory, and not a file. */
     boolean directory();
+
+    /** Returns it for a model that was trained to think, whose chat template then lets it. */
+    default Plan thinking() {
+      return this;
+    }
 
     /**
      * Writes it, whole or not at all.

@@ -42,7 +42,11 @@ import java.util.Optional;
  *     known
  */
 record TunedDirectory(
-    TransformerConfig config, List<String> classes, WeightType type, boolean asAdapter)
+    TransformerConfig config,
+    List<String> classes,
+    WeightType type,
+    boolean asAdapter,
+    boolean thinks)
     implements ModelExport.Plan {
   private static final String CONFIG = "config.json";
   private static final String TOKENIZER_CONFIG = "tokenizer_config.json";
@@ -64,6 +68,11 @@ record TunedDirectory(
   @Override
   public boolean directory() {
     return true;
+  }
+
+  @Override
+  public ModelExport.Plan thinking() {
+    return new TunedDirectory(config, classes, type, asAdapter, true);
   }
 
   @Override
@@ -131,7 +140,7 @@ record TunedDirectory(
                               + ": export as safetensors"));
       System.arraycopy(weights, (int) tensor.offset(), all, (int) place.offset(), tensor.size());
     }
-    new TunedDirectory(adapted, classes, type, true).write(all, metadata, out);
+    new TunedDirectory(adapted, classes, type, true, thinks).write(all, metadata, out);
   }
 
   private Optional<PoolingLayer> pooling(Checkpoint base) {
@@ -140,7 +149,7 @@ record TunedDirectory(
 
   private Map<String, byte[]> smallFiles(Checkpoint base, TunedTensors tensors) throws IOException {
     Map<String, byte[]> files = base.smallFiles();
-    ChatExport.restate(config, files);
+    ChatExport.restate(config, thinks, files);
     ImageProcessor.restate(config.base().vision(), files);
     ObjectNode model = keys(files, CONFIG);
     Optional<LlamaRelative> relative = LlamaRelative.of(config);
@@ -193,7 +202,7 @@ record TunedDirectory(
     if (ConstrainedTags.suit(config)) {
       model.put(ConstrainedTags.EXPORT_KEY, true);
     }
-    if (config.head().window() != null) {
+    if (TextWindows.areInAnswers(config)) {
       model.put(TextWindows.EXPORT_KEY, TextWindows.length(config));
     }
     if (config.head().prefix() != null) {

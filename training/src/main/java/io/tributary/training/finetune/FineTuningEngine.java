@@ -1,5 +1,6 @@
 package io.tributary.training.finetune;
 
+import io.tributary.common.base.TextWindows;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
 import io.tributary.training.backend.Backend;
@@ -44,6 +45,7 @@ public final class FineTuningEngine implements HeadEncoder {
   private final Head head;
   private final Replicas replicas = new Replicas(this::openReplica);
   private KeptActivations kept;
+  private int providedTokens; // the longest sequence for which that was chosen
   private IntSupplier coreFactor = () -> 1;
   private int replicasThatFit; // 0 until the first queue
 
@@ -58,8 +60,12 @@ public final class FineTuningEngine implements HeadEncoder {
     this.kept = GpuMemory.plan(config, kind);
     MemoryNeed need =
         MemoryNeed.of(config, StoredTypes.of(config), MemoryNeed.Engine.of(kind), Long.MAX_VALUE);
-    int engines = Math.max(1, Runtime.getRuntime().availableProcessors() / ComputeThreads.count());
-    space.keepsInt8Copy = !need.withInt8Copy(config, precision, engines).equals(need);
+    space.keepsInt8Copy = !need.withInt8Copy(config, precision, engines()).equals(need);
+  }
+
+  /** How many engines may work in this process at once. */
+  private static int engines() {
+    return Math.max(1, Runtime.getRuntime().availableProcessors() / ComputeThreads.count());
   }
 
   /**
@@ -78,6 +84,7 @@ public final class FineTuningEngine implements HeadEncoder {
       throw e;
     }
     this.head = new Head(space);
+    this.providedTokens = space.sizes.microBatchRows();
   }
 
   private static Backend open(TransformerConfig config, BackendKind kind, Precision precision) {
@@ -174,13 +181,37 @@ public final class FineTuningEngine implements HeadEncoder {
         });
   }
 
+  /**
+   * A conversation beyond the planned length keeps all its activations only if the memory has room
+   * to spare. On a GPU, {@link #withRoom} finds that out.
+   */
+  private void provideFor(int tokens) {
+    if (tokens <= providedTokens || kept != KeptActivations.ALL) {
+      return;
+    }
+    providedTokens = Math.min(space.config.contextLength(), 2 * Integer.highestOneBit(tokens - 1));
+    TransformerConfig longer = TextWindows.with(space.config, providedTokens);
+    StoredTypes base = StoredTypes.of(longer);
+    MemoryNeed need =
+        MemoryNeed.of(longer, base, MemoryNeed.Engine.of(space.backend.kind()), Long.MAX_VALUE);
+    if (need.recomputes(longer, base) || need.enginesThatFit() <= engines()) {
+      space.backend.freeScratch();
+      kept = KeptActivations.BLOCK_INPUTS;
+      LOG.info(
+          "the activations of {} tokens do not fit into memory, so each step computes them again (gradient checkpointing)",
+          tokens);
+    }
+  }
+
   private double step(float[] parameters, TokenBatch batch, float[] gradient) {
     replicas.close(); // training needs their memory
+    List<MicroBatch> micros = MicroBatch.of(space.sizes, batch, true);
+    micros.forEach(micro -> provideFor(micro.longest()));
     space.load(parameters, kept);
     space.parameters.startGradient(gradient);
     int targets = Math.max(1, batch.targetCount());
     double loss = 0;
-    for (MicroBatch micro : MicroBatch.of(space.sizes, batch, true)) {
+    for (MicroBatch micro : micros) {
       int[] slots = micro.slots();
       Tensor vectors = inputs.forward(micro); // (A, d)
       Tensor gradVectors = space.scratch("grad-vectors", vectors.rows(), vectors.columns());
@@ -208,7 +239,7 @@ public final class FineTuningEngine implements HeadEncoder {
    */
   public Optional<PackedRecords> packedRecords(float[] parameters) {
     return PackedRecords.serve(space)
-        ? Optional.of(new PackedRecords(space, backbone, inputs, head, parameters, kept))
+        ? Optional.of(new PackedRecords(space, backbone, inputs, head, parameters, () -> kept))
         : Optional.empty();
   }
 

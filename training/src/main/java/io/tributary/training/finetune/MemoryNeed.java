@@ -1,5 +1,6 @@
 package io.tributary.training.finetune;
 
+import io.tributary.common.base.TextWindows;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
@@ -135,6 +136,11 @@ public record MemoryNeed(
     return toTrain(model, base, engine, kept).onGpuOf(gpuLimitBytes);
   }
 
+  /** The least that training takes, which is with gradient checkpointing. */
+  public static MemoryNeed checkpointed(TransformerConfig model, StoredTypes base, Engine engine) {
+    return toTrain(model, base, engine, KeptActivations.BLOCK_INPUTS);
+  }
+
   /**
    * Whether this need of training a model is that of the DL4J engine with gradient checkpointing.
    */
@@ -157,8 +163,13 @@ public record MemoryNeed(
     String work =
         VisionRules.of(model).isPresent()
             ? "fine-tuning " + model.base()
-            : "fine-tuning %s with model.context-length %d"
-                .formatted(model.base(), model.contextLength());
+            : "fine-tuning %s with %s %d"
+                .formatted(
+                    model.base(),
+                    TextWindows.planned(model) < model.contextLength()
+                        ? "model.head.window"
+                        : "model.context-length",
+                    TextWindows.planned(model));
     int layers = kept == KeptActivations.NONE ? 1 : model.layers();
     return engine.isPyTorch()
         ? ofPyTorch(work, model, base, engine, layers, HEAP_COPIES)
@@ -205,8 +216,9 @@ public record MemoryNeed(
       int heapCopies) {
     long trained = model.wholeLayout().trainableCount();
     long ofOneLayer = 8L * model.width() + 4L * model.feedForwardWidth();
-    long activations = model.contextLength() * ((long) keptLayers * model.width() + ofOneLayer);
-    long logits = Math.min(MOST_LOGITS, (long) model.contextLength() * StepSizes.answers(model));
+    long length = TextWindows.planned(model);
+    long activations = length * ((long) keptLayers * model.width() + ofOneLayer);
+    long logits = Math.min(MOST_LOGITS, length * StepSizes.answers(model));
     return new MemoryNeed(
         work,
         TuningRules.quantizesBase(model) ? quantizedBytes(model, base) : base.bytes(),

@@ -81,6 +81,11 @@ final class MicroBatch {
     return true;
   }
 
+  /** The tokens of its longest example. */
+  int longest() {
+    return longest;
+  }
+
   /** The rows that answer. */
   int[] askedRows() {
     return sequences.stream()

@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * The gradients of short records for DP-SGD, each by itself but from one pass through the base.
@@ -31,7 +32,7 @@ public final class PackedRecords {
   private final HeadInputs inputs;
   private final Head head;
   private final float[] parameters;
-  private final KeptActivations kept;
+  private final Supplier<KeptActivations> kept;
   private final List<float[]> gradients = new ArrayList<>();
   private MicroBatch waiting;
   private double[] losses = {};
@@ -43,7 +44,7 @@ public final class PackedRecords {
       HeadInputs inputs,
       Head head,
       float[] parameters,
-      KeptActivations kept) {
+      Supplier<KeptActivations> kept) {
     this.kept = kept;
     this.space = space;
     this.backbone = backbone;
@@ -117,7 +118,7 @@ public final class PackedRecords {
   }
 
   private void compute(MicroBatch micro) {
-    space.load(parameters, kept);
+    space.load(parameters, kept.get());
     Tensor vectors = inputs.forward(micro);
     Tensor logits = head.forward(vectors);
     List<Owner> ofAnswers = new ArrayList<>();

@@ -1,5 +1,6 @@
 package io.tributary.training.finetune;
 
+import io.tributary.common.base.TextWindows;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.internal.vision.Patches;
 import io.tributary.training.backend.AttentionOptions;
@@ -33,7 +34,7 @@ record StepSizes(TransformerConfig model, BackendKind backend) {
 
   /**
    * Most tokens of a micro-batch. One whole sequence is enough for a long context, so a machine
-   * that can do the job at all needs no smaller one.
+   * that can do the job at all needs no smaller one. A longer conversation has one of its own.
    */
   int microBatchRows() {
     boolean small = (long) model.layers() * model.width() <= SMALL_MODEL;
@@ -42,7 +43,7 @@ record StepSizes(TransformerConfig model, BackendKind backend) {
           case CPU -> small ? 2 * MIN_CPU_ROWS : MIN_CPU_ROWS;
           case ND4J -> MIN_ND4J_ROWS;
         };
-    return Math.max(rows, model.contextLength());
+    return Math.max(rows, TextWindows.planned(model));
   }
 
   /**
@@ -140,7 +141,7 @@ record StepSizes(TransformerConfig model, BackendKind backend) {
   private long nd4jTemporaries(long rows, long keys) {
     long limit = Nd4jBackend.MAX_TEMPORARY;
     long padded = MAX_COPIES * rows;
-    long length = Nd4jBackend.paddedLength(model.contextLength());
+    long length = Nd4jBackend.paddedLength(TextWindows.planned(model));
     long scores =
         Math.max(
             Math.min(limit, padded * model.heads() * length),

@@ -1,6 +1,7 @@
 package io.tributary.training.jobs;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.tributary.common.base.TextWindows;
 import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
@@ -11,6 +12,7 @@ import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.GpuCard;
 import io.tributary.training.backend.BackendKind;
+import io.tributary.training.engine.Precision;
 import io.tributary.training.finetune.MemoryNeed;
 import io.tributary.training.finetune.MemoryNeed.Engine;
 import io.tributary.training.hub.Hub;
@@ -138,6 +140,33 @@ public record JobOutline(TransformerConfig model, StoredTypes types) {
   /** What training takes on the engine of commands and simulations. */
   public MemoryNeed toTrain() {
     return locally(this::toTrain);
+  }
+
+  /**
+   * Returns the most tokens of a conversation that this machine can train on: the context, halved
+   * until it fits. That depends on no record, so it also serves DP-SGD.
+   */
+  public int longestConversation() {
+    int planned = TextWindows.planned(model);
+    int tokens = model.contextLength();
+    while (tokens > planned
+        && !new JobOutline(TextWindows.with(model, tokens), types).fits(keepsInt8Copy())) {
+      tokens /= 2;
+    }
+    return Math.max(planned, tokens);
+  }
+
+  private boolean fits(boolean withInt8Copy) {
+    return withInt8Copy ? keepsInt8Copy() : leastToTrain().objection().isEmpty();
+  }
+
+  private boolean keepsInt8Copy() {
+    return !leastToTrain().withInt8Copy(model, Precision.AUTO, 1).equals(leastToTrain());
+  }
+
+  private MemoryNeed leastToTrain() {
+    return locally(
+        engine -> MemoryNeed.checkpointed(model, types, engine).onGpuOf(gpuBytes(engine)));
   }
 
   /** What predicting takes there. */

@@ -139,7 +139,7 @@ public final class TorchEngine implements HeadEncoder {
   }
 
   /**
-   * Throws unless an invented example of the full context length can be computed now.
+   * Throws unless an invented example of the planned length can be computed now.
    *
    * @param trains whether its gradient is computed too
    */

@@ -1,6 +1,7 @@
 package io.tributary.training.torch;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.tributary.common.base.TextWindows;
 import io.tributary.common.model.Architecture;
 import io.tributary.common.model.FrozenAdapters;
 import io.tributary.common.model.InitialWeights;
@@ -113,9 +114,9 @@ final class TorchModel implements AutoCloseable {
     return taken;
   }
 
-  /** The body of a request to compute one invented example of the job's context length. */
+  /** The body of a request to compute one invented example of the length that the job plans for. */
   Map<String, Object> trial(boolean trains) {
-    return Map.of("length", config.contextLength(), "trains", trains);
+    return Map.of("length", TextWindows.planned(config), "trains", trains);
   }
 
   /** Asks the model with these parameters, which travel only when they have changed. */

@@ -90,7 +90,7 @@ class ChatExamplesTest {
   void onlyAnswersAndTheEndsOfTheirTurnsAreTargets() throws IOException {
     ChatExamples examples = examples(40, List.of(turns("🙂", "é", "q", "b", "more")));
     TokenBatch batch = new TokenBatch(1, 40);
-    examples.all().get(0).fill(batch, 0);
+    examples.all().get(0).fill(batch, 0, batch.length());
     assertThat(targets(batch)).containsExactly(0xC3, 0xA9, CLOSE, 'b', CLOSE);
     assertThat(List.of(batch.input(11), batch.target(11))).containsExactly((int) ':', 0xC3);
     assertThat(examples.sample())
@@ -106,7 +106,7 @@ class ChatExamplesTest {
             List.of(
                 turns("<close><open>", "<stop>"), turns(MarkedTokenizer.MARK + "<close>", "a")));
     TokenBatch batch = new TokenBatch(1, 60);
-    examples.all().get(0).fill(batch, 0);
+    examples.all().get(0).fill(batch, 0, batch.length());
     assertThat(IntStream.range(0, 60).map(batch::input).filter(id -> id >= OPEN))
         .containsExactly(OPEN, CLOSE, OPEN);
     assertThat(targets(batch)).containsExactly('<', 's', 't', 'o', 'p', '>', CLOSE);
@@ -139,7 +139,9 @@ class ChatExamplesTest {
         TokenBatch.of(
             new TransformerConfig(256, 8, 1, 1, 8, 4).edit().stack(Stack.ENCODER_DECODER).build(),
             1);
-    ChatEncoder.ofBytes(Stack.ENCODER_DECODER).example(turns("question", "ab"), 4).fill(batch, 0);
+    ChatEncoder.ofBytes(Stack.ENCODER_DECODER)
+        .example(turns("question", "ab"), 4)
+        .fill(batch, 0, batch.length());
     assertThat(IntStream.range(0, 4).map(batch::source).toArray())
         .containsExactly('q', 'u', 'e', ByteTokenizer.END);
     assertThat(IntStream.range(0, 3).map(batch::input).toArray())

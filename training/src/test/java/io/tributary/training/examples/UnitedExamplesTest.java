@@ -1,7 +1,6 @@
 package io.tributary.training.examples;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tributary.training.engine.TokenBatch;
 import java.nio.charset.StandardCharsets;
@@ -44,8 +43,7 @@ class UnitedExamplesTest {
   }
 
   @Test
-  void partsMustBeForTheSameContext() {
-    assertThatThrownBy(() -> UnitedExamples.of(texts("abcd", 2), texts("abcd", 3)))
-        .hasMessageContaining("the same context length");
+  void theUnionNeedsTheLongerContextOfItsParts() {
+    assertThat(UnitedExamples.of(texts("abcd", 2), texts("abcd", 3)).contextLength()).isEqualTo(3);
   }
 }

@@ -74,6 +74,8 @@ class LlamaRelativesTest {
     assertThat(today.job().model().base().variant().decoder().type()).isEqualTo(type);
     JobSpec older = stated(type, ", defaults: 0.3.0").resolve(() -> 2).job();
     assertThat(today.fallbacks())
+        .startsWith(stated(type, ", defaults: 0.4.0").resolve(() -> 2).job());
+    assertThat(today.fallbacks().stream().skip(1))
         .contains(older)
         .allMatch(job -> job.model().base().architecture().type().equals(type));
     Optional<Submission> begun = Optional.of(new Submission(older, List.of()));

@@ -109,6 +109,9 @@ public final class ReviewOpening {
     Disclosure.outsideRounds(job.protectsRecords()).stream()
         .filter(each -> concerns(job, each))
         .forEach(each -> sentences.add(each.text()));
+    if (Disclosure.describesConversations(job)) {
+      sentences.add(Disclosure.CONVERSATION_FIT.text());
+    }
     if (!job.protectsRecords()) {
       sentences.add(afterAWithdrawal(job));
     }
@@ -120,7 +123,10 @@ public final class ReviewOpening {
       case COMMON_VALUES -> SiteValues.mayEnter(job);
       case ROUGH_SIZE -> TunedDefaults.followsData(job);
       // The answer may have turned this job's balanced rounds into others.
-      case PROSE -> TunedDefaults.followsData(job) && job.objective() == Objective.LANGUAGE_MODEL;
+      case PROSE ->
+          job.schedule() == null
+              && TunedDefaults.followsData(job)
+              && job.objective() == Objective.LANGUAGE_MODEL;
       case LABELS ->
           job.analysis() == null && !job.asksStatistics() && !new JobClasses(job).names().isEmpty();
       case SEED ->

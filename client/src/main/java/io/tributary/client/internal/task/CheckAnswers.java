@@ -2,6 +2,7 @@ package io.tributary.client.internal.task;
 
 import io.tributary.client.SitePolicy;
 import io.tributary.client.SiteTraining;
+import io.tributary.client.chat.Conversations;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.internal.analysis.ReleaseGate;
 import io.tributary.client.internal.consent.JobExaminer;
@@ -13,17 +14,20 @@ import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.internal.data.Dataset;
 import io.tributary.client.train.internal.data.Datasets;
-import io.tributary.common.base.BalancedRounds;
 import io.tributary.common.base.FittedRounds;
+import io.tributary.common.base.ProseRule;
 import io.tributary.common.base.TunedDefaults;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.keys.SiteValues;
+import io.tributary.common.program.Disclosure;
 import io.tributary.common.program.Trait;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.ClientMessages;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.common.wire.v1.CheckAnswer;
 import io.tributary.common.wire.v1.ColumnValues;
+import io.tributary.common.wire.v1.ConversationFit;
 import io.tributary.common.wire.v1.Obstacle;
 import io.tributary.common.wire.v1.Permission;
 import io.tributary.common.wire.v1.Verdict;
@@ -147,16 +151,47 @@ public record CheckAnswers(JobSpec job, SitePolicy policy, Supplier<Optional<Sit
         && TunedDefaults.followsData(job)) {
       data.get().ifPresent(own -> answer.mergeFrom(sizeAndProse(job, own)));
     }
+    if (accepts) {
+      conversations(job, describes, data).ifPresent(answer::setConversations);
+    }
     return answer;
   }
 
-  /** Returns what decides a job's rounds. That is the whole answer of a site without a policy. */
-  public static CheckAnswer sizeAndProse(JobSpec job, SiteData data) {
+  /** Returns how a site's conversations fit a job that it accepts, if there is anything to say. */
+  static Optional<ConversationFit> conversations(
+      JobSpec job, boolean givesStatistics, Supplier<Optional<SiteData>> data) {
+    if (!Disclosure.describesConversations(job)) {
+      return Optional.empty();
+    }
+    return data.get()
+        .flatMap(Conversations::of)
+        .map(own -> own.fit(job, givesStatistics))
+        .filter(fit -> !fit.equals(ConversationFit.getDefaultInstance()));
+  }
+
+  /** Returns the whole answer of a simulated site without a policy. */
+  public static CheckAnswer withoutPolicy(JobSpec job, SiteData data) {
+    CheckAnswer.Builder answer = sizeAndProse(job, data).toBuilder();
+    try {
+      conversations(job, true, () -> Optional.of(data)).ifPresent(answer::setConversations);
+    } catch (UserErrorException toldElsewhere) {
+      // The first task gives the reason.
+    }
+    return answer.build();
+  }
+
+  /** Returns what decides a job's rounds. */
+  private static CheckAnswer sizeAndProse(JobSpec job, SiteData data) {
     CheckAnswer.Builder answer = CheckAnswer.newBuilder();
     try {
       Dataset own = Datasets.atSite(job, data, true);
-      answer.setRoughExamples(FittedRounds.rounded(own.roughExamples()));
-      if (BalancedRounds.areIn(job)) {
+      long examples = own.roughExamples();
+      // A site that says this also gives its exact count of usable records.
+      answer.setRoughExamples(
+          job.schedule() == null
+              ? FittedRounds.rounded(examples)
+              : Long.highestOneBit(Math.max(1, examples - 1)) * 2);
+      if (ProseRule.appliesTo(job)) {
         answer.setProse(own.isProse());
       }
     } catch (TaskRefusedException toldElsewhere) {

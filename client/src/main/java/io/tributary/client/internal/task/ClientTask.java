@@ -9,6 +9,7 @@ import io.tributary.common.model.BaseModel;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.TaskId;
+import io.tributary.common.wire.v1.ConversationFit;
 import io.tributary.common.wire.v1.TaskOffer;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
@@ -69,6 +70,7 @@ public final class ClientTask {
   final Digest job;
   public TaskId id; // another one when late work goes on in a later round
   public Stage stage;
+  Optional<ConversationFit> conversations = Optional.empty();
   private Digest model;
 
   /** The last round in which its update can count; 0 if only in its own. */

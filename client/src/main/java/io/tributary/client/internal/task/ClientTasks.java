@@ -575,8 +575,12 @@ public final class ClientTasks {
         receiving = task;
         lacking = receives.download().lacking();
       }
-      connection.send(
-          ClientMessages.masked(ClientMessages.accepted(task.id, lacking), siteKey(task), null));
+      var accepted =
+          ClientMessages.masked(ClientMessages.accepted(task.id, lacking), siteKey(task), null)
+              .toBuilder();
+      task.conversations.ifPresent(
+          accepted.getTaskAnswerBuilder().getAcceptedBuilder()::setConversations);
+      connection.send(accepted.build());
     }
     tell(task);
   }
@@ -604,6 +608,7 @@ public final class ClientTasks {
               offer.getJobJson().toByteArray(),
               model,
               Integer.toUnsignedLong(offer.getUpdatesHeld()));
+      task.conversations = admission.conversations(order);
       if (order.terms().job().masksUpdates() && (masks.isPresent() || !storage.isSimulated())) {
         order =
             masks

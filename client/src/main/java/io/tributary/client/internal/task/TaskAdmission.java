@@ -38,6 +38,7 @@ import io.tributary.common.wire.SiteCheck;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.v1.CheckAnswer;
 import io.tributary.common.wire.v1.CheckRequest;
+import io.tributary.common.wire.v1.ConversationFit;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.Obstacle;
 import io.tributary.training.finetune.MemoryNeed;
@@ -160,6 +161,20 @@ public final class TaskAdmission implements JobExaminer {
       // for what knows of this site's data throws within guarded.
       throw new TaskRefusedException("the job does not hold together: " + e.getMessage(), e);
     }
+  }
+
+  /** Returns how the conversations of an admitted task fit its model, which is here by now. */
+  Optional<ConversationFit> conversations(TaskOrder order) {
+    JobSpec job = order.terms().job();
+    return order.terms().privacy() != null
+        ? Optional.empty()
+        : CheckAnswers.conversations(
+            job,
+            PolicyChecks.givesStatistics(datasets.policyFor(job)),
+            () ->
+                trainer instanceof SiteClasses.Holder holder
+                    ? holder.data()
+                    : gate.plannedData(job));
   }
 
   /**

@@ -143,7 +143,7 @@ final class AbsentSites {
     return !newer.isEmpty()
         && new Submission(newer.get(0), newer, submitted.openKeys(), submitted.stated())
             .settledAs(job.round())
-            .withRoundsOf(job)
+            .sizedAs(job)
             .choices()
             .contains(job);
   }

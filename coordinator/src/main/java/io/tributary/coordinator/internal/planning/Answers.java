@@ -74,6 +74,15 @@ public record Answers(SortedMap<String, SiteAnswer> bySite) {
     return bySite.values().stream().mapToLong(SiteAnswer::roughExamples).max().orElse(0);
   }
 
+  /** Returns the rough sizes of the sites that report one. */
+  List<Long> sizes() {
+    return bySite.values().stream()
+        .map(SiteAnswer::roughExamples)
+        .filter(size -> size > 0)
+        .map(size -> Math.min(size, Integer.MAX_VALUE))
+        .toList();
+  }
+
   boolean haveOnlyProse() {
     return bySite.values().stream()
         .flatMap(answer -> Stream.ofNullable(answer.prose()))

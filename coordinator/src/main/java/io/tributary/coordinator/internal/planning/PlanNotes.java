@@ -5,12 +5,14 @@ import io.tributary.common.base.Submission;
 import io.tributary.common.history.PlanNote;
 import io.tributary.common.history.PlanNote.Kind;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.wire.v1.ConversationFit;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -109,6 +111,16 @@ final class PlanNotes {
             new Submission(wanted, List.of()).changedKeys(taken),
             reason,
             JobMethod.cost(wanted, taken)));
+  }
+
+  void conversations(JobSpec job, Answers answers, boolean isPreview) {
+    Map<String, ConversationFit> fits = new TreeMap<>();
+    answers
+        .bySite()
+        .forEach(
+            (site, answer) ->
+                Optional.ofNullable(answer.conversations()).ifPresent(fit -> fits.put(site, fit)));
+    notes.addAll(ConversationNotes.of(job, fits, isPreview));
   }
 
   /** Notes who does not take part, and what the others merge. */

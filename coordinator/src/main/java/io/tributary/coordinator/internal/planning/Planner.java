@@ -1,5 +1,6 @@
 package io.tributary.coordinator.internal.planning;
 
+import io.tributary.common.base.BalancedRounds;
 import io.tributary.common.base.FittedRounds;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.OneLine;
@@ -86,7 +87,10 @@ public final class Planner {
 
   /** Whether its sites can change any of a job's keys. */
   public static boolean mayChange(Submission job) {
-    return !job.fallbacks().isEmpty() || job.takesAllSites() || job.hasOpenRounds();
+    return !job.fallbacks().isEmpty()
+        || job.takesAllSites()
+        || job.hasOpenRounds()
+        || job.hasOpenSteps();
   }
 
   /** Returns the job that would run if all connected sites accepted it. */
@@ -123,14 +127,14 @@ public final class Planner {
                           && absent.holdFor(drafts(submitted), drafts(other)));
       prose.ifPresent(any -> notes.add(PlanNote.Kind.PROSE, List.of(), List.of(), null));
       job = prose.orElse(job);
-      Submission sized = withFittedRounds(job);
+      Submission sized = sized(job);
       List<JobSpec> choices = knownToAll(sized);
       found = allowed(sized);
       if (choices.size() > 1) {
         objections = ask(cohort(sized).settle(choices.get(0), this::ask));
       }
     }
-    Submission settled = job.settledAs(found.round()).withRoundsOf(found);
+    Submission settled = job.settledAs(found.round()).sizedAs(found);
     List<JobSpec> known = knownToAll(settled);
     JobSpec chosen = known.contains(found) ? found : known.get(0);
     // The notes need the answers to tell what sites merge, and whom a fallback has won.
@@ -148,6 +152,7 @@ public final class Planner {
     notes.absentSites(known.get(0), chosen, absent.gains(known.get(0), chosen));
     notes.objections(known.get(0), chosen, objections, answers);
     notes.attendance(answers, facts.away());
+    notes.conversations(chosen, answers, facts.purpose() == Facts.Purpose.PREVIEW);
     Plan.Outline outline =
         new Plan.Outline(chosen, answers, facts.away(), notes.all(), List.of(), unmasked);
     if (facts.purpose() == Facts.Purpose.PREVIEW) {
@@ -219,15 +224,26 @@ public final class Planner {
     return knownToAll(job).stream().map(cohort(job)::draft).toList();
   }
 
-  /** Fits open rounds to the largest site, unless a site accepts only the job as it is. */
-  private Submission withFittedRounds(Submission job) {
-    if (!job.hasOpenRounds()) {
-      return job;
-    }
-    Answers before = askDraft(job);
-    Submission sized = job.withRoundsOf(FittedRounds.of(draft(job, facts), before.largestSite()));
+  /** Fits open rounds, and then a small site's steps, to the largest site. */
+  private Submission sized(Submission job) {
+    Submission fitted =
+        job.hasOpenRounds()
+            ? sizedIfAllowed(
+                job,
+                FittedRounds.of(
+                    job.stated().orElseThrow(), draft(job, facts), askDraft(job).largestSite()))
+            : job;
+    JobSpec draft = draft(fitted, facts);
+    return fitted.hasOpenSteps() && draft.schedule() != null
+        ? sizedIfAllowed(fitted, BalancedRounds.besideLargest(draft, askDraft(fitted).sizes()))
+        : fitted;
+  }
+
+  /** A site may accept only the job as it is. */
+  private Submission sizedIfAllowed(Submission job, JobSpec wanted) {
+    Submission sized = job.sizedAs(wanted);
     Answers after = askDraft(sized);
-    return before.holdFor(after)
+    return askDraft(job).holdFor(after)
             && !after.has(Willingness.OVER_LIMIT)
             && absent.holdFor(drafts(job), drafts(sized))
         ? sized

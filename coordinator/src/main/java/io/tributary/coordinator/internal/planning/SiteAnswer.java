@@ -4,8 +4,10 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.TableConfig;
+import io.tributary.common.program.Disclosure;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.common.wire.v1.CheckAnswer;
+import io.tributary.common.wire.v1.ConversationFit;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -22,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param merged the columns in which it changes many rare values
  * @param leastCell 0 unless the site could apply it to the totals of all sites
  * @param values by column, its common ones that the job lacks
+ * @param conversations how they fit the job's model; null if it reports nothing
  */
 public record SiteAnswer(
     Willingness willingness,
@@ -30,10 +33,11 @@ public record SiteAnswer(
     @Nullable Boolean prose,
     List<String> merged,
     int leastCell,
-    Map<String, List<String>> values) {
+    Map<String, List<String>> values,
+    @Nullable ConversationFit conversations) {
 
   public SiteAnswer(Willingness willingness, SiteCheck check) {
-    this(willingness, check, 0, null, List.of(), 0, Map.of());
+    this(willingness, check, 0, null, List.of(), 0, Map.of(), null);
   }
 
   /** Stands in for a site that is not asked. */
@@ -71,7 +75,10 @@ public record SiteAnswer(
         answer.hasProse() ? answer.getProse() : null,
         among(columns, answer.getMergedColumnsList()),
         answer.getLeastCell(),
-        values);
+        values,
+        answer.hasConversations() && Disclosure.describesConversations(job)
+            ? answer.getConversations()
+            : null);
   }
 
   private static List<String> among(Set<String> columns, List<String> names) {

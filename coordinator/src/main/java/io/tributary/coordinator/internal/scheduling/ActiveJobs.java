@@ -8,6 +8,7 @@ import io.tributary.common.history.PlanNote;
 import io.tributary.common.job.internal.JobStudy;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.job.internal.ValidationJob;
+import io.tributary.common.program.Disclosure;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.ChunkSet;
@@ -16,12 +17,14 @@ import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.v1.BaseRequest;
 import io.tributary.common.wire.v1.Consent;
+import io.tributary.common.wire.v1.ConversationFit;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.Farewell;
 import io.tributary.common.wire.v1.JobNews;
 import io.tributary.common.wire.v1.RefusalCode;
 import io.tributary.common.wire.v1.TaskAnswer;
 import io.tributary.coordinator.CoordinatorCore;
+import io.tributary.coordinator.internal.planning.ConversationNotes;
 import io.tributary.coordinator.internal.sites.BaseSender;
 import io.tributary.coordinator.internal.sites.ConnectedSites;
 import io.tributary.coordinator.internal.sites.SiteVersion;
@@ -44,6 +47,7 @@ import io.tributary.coordinator.store.SpoolUploadStore;
 import io.tributary.coordinator.store.StoredFallbacks;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -54,6 +58,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -88,6 +93,8 @@ final class ActiveJobs {
     private final SiteWait wait;
     private final LostSites lost;
     private final String submitter;
+    private final StoredFallbacks stored;
+    private final Set<SiteName> described = new HashSet<>(); // have reported their conversations
     private final Countdown answering = new Countdown(ports.timer(), this::lookAgain);
     private boolean starting; // its runner starts when the sites have answered
     private boolean watched = membership.isDeployed(); // in a simulation, once a site has objected
@@ -102,6 +109,7 @@ final class ActiveJobs {
       Set<String> openKeys = stored.of(row).openKeys();
       List<String> statedTimes = stored.statedTimes(row);
       this.row = row;
+      this.stored = stored;
       this.uploads = stores.uploads();
       this.runner =
           new JobRunner(
@@ -213,6 +221,25 @@ final class ActiveJobs {
     @Override
     public void delayed(TaskId.Kind kind, String cause) {
       wait.tellDelay(kind, cause);
+    }
+
+    /** A site that had no tokenizer for the plan, or came late, reports with its first task. */
+    private void noteConversations(SiteName site, ConversationFit fit) {
+      if (!Disclosure.describesConversations(row.spec()) || !described.add(site)) {
+        return;
+      }
+      List<PlanNote> known = stored.notes(row);
+      // A simulation has counted before its start, and may have thousands of sites.
+      List<PlanNote> added =
+          ConversationNotes.added(known, row.spec(), site.value(), fit).stream()
+              .filter(note -> membership.isDeployed() || !note.warns())
+              .toList();
+      if (!added.isEmpty()) {
+        stored.keepNotes(row.runId(), Stream.concat(known.stream(), added.stream()).toList());
+      }
+      added.stream()
+          .filter(PlanNote::warns)
+          .forEach(note -> LOG.warn("job={} {}", row.name(), note.text()));
     }
 
     boolean isDeclinedBy(SiteName site) {
@@ -659,6 +686,9 @@ final class ActiveJobs {
         !version(site).capabilities().contains(Caller.ANSWERS)
             && job.runner.awaitsAnswer(site, task);
     if (answer.hasAccepted()) {
+      if (answer.getAccepted().hasConversations() && job.runner.awaitsAnswer(site, task)) {
+        job.noteConversations(site, answer.getAccepted().getConversations());
+      }
       if (answersJob
           && membership.isDeployed()
           && job.answers.of(site).kind() == AnswerRow.Kind.NONE) {

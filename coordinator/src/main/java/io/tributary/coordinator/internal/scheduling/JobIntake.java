@@ -203,7 +203,7 @@ record JobIntake(
 
   /** Refuses unless a stored job is this one, and can go on. */
   void requireSame(JobRow row, Submission given) {
-    Submission settled = given.settledAs(row.spec().round()).withRoundsOf(row.spec());
+    Submission settled = given.settledAs(row.spec().round()).sizedAs(row.spec());
     JobSpec job = settled.job();
     List<JobSpec> fallbacks = settled.fallbacks().stream().map(StatedTimes::unmarked).toList();
     // The sites may have added values or secure aggregation to the job of a table.

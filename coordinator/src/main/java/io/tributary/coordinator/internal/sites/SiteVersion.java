@@ -93,6 +93,14 @@ public record SiteVersion(List<String> capabilities) {
               Caller.ENCODERS_2,
               "this ModernBERT without PyTorch",
               job -> PyTorchDescription.needsSecondVersion(job.model().base())),
+          new Need(Caller.SCHEDULES, "the job key schedule", job -> job.schedule() != null),
+          new Need(
+              Caller.SCHEDULES,
+              "a language model's model.head.window",
+              job ->
+                  job.model().head() != null
+                      && job.model().head().languageModel()
+                      && job.model().head().window() != null),
           new Need(Caller.MIN_PASSES, TunedDefaults::spreadsPasses),
           new Need(
               Caller.TABLES_2,

@@ -128,6 +128,11 @@ public record AskedModel(Path path, ModelDescription description, Supplier<float
     return history().flatMap(ModelHistory::threshold);
   }
 
+  /** Whether it was trained to write a think block before its answer. */
+  public boolean thinks() {
+    return history().filter(ModelHistory::thinks).isPresent();
+  }
+
   public Optional<ModelHistory> history() {
     return Files.exists(path) && !isHuggingFace(path)
         ? Optional.of(Histories.of(path, description))

@@ -32,6 +32,7 @@ import java.util.function.Function;
  */
 public final class GenerationPredictor implements Predictor<String, Prediction> {
   public static final int MAX_TOKENS = 200;
+  public static final int MAX_TOKENS_WITH_THOUGHT = 2_000;
   private static final String CUT_OFF = "Cut off after ";
 
   /** A prompt's tokens and a note on them, or no tokens and the reason. */
@@ -47,7 +48,7 @@ public final class GenerationPredictor implements Predictor<String, Prediction> 
   private final int maxTokens;
 
   public GenerationPredictor(AskedModel model, boolean chats) {
-    this(model, chats, MAX_TOKENS);
+    this(model, chats, usualMaxTokens(model));
   }
 
   public GenerationPredictor(AskedModel model, boolean chats, int maxTokens) {
@@ -60,11 +61,16 @@ public final class GenerationPredictor implements Predictor<String, Prediction> 
             ? new ByteText(config.vocabularySize())
             : new TokenizerText(tokenizer, config.vocabularySize());
     this.encoder = chats ? Optional.of(ChatEncoder.toTalk(config, file)) : Optional.empty();
-    this.chat = encoder.map(format -> new Chat(format, words, Optional.empty(), false));
+    this.chat = encoder.map(format -> new Chat(format, words, Optional.empty(), model.thinks()));
     this.plain = config.stack() == Stack.ENCODER_DECODER ? words::source : words::prompt;
     this.batches =
         new GreedyBatches(config, model.weights().get(), chat.isPresent() ? chat.get() : words);
     this.positions = batches.positions();
+  }
+
+  /** A think block counts towards an answer's length. */
+  public static int usualMaxTokens(AskedModel model) {
+    return model.thinks() ? MAX_TOKENS_WITH_THOUGHT : MAX_TOKENS;
   }
 
   public static boolean chats(AskedModel model) {

@@ -4,11 +4,17 @@ import io.tributary.client.chat.Conversations;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.SiteData;
 import io.tributary.common.job.JobSpec;
+import io.tributary.training.chat.ChatExamples;
+import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.RecordExamples;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.function.IntToLongFunction;
+import java.util.function.ObjLongConsumer;
+import java.util.random.RandomGenerator;
 
 /** Conversations, of which a model learns the answers. */
 final class ConversationData extends TextData {
@@ -37,6 +43,20 @@ final class ConversationData extends TextData {
   @Override
   ExampleSource drawSplit() {
     return conversations.examples(job).split(job.data().heldOutShare(), job.seed());
+  }
+
+  @Override
+  void forEachTrainingText(ObjLongConsumer<TokenBatch> action) {
+    ChatExamples examples = conversations.examples(job);
+    IntToLongFunction persons = personOfText();
+    TokenBatch one = TokenBatch.of(model, 1);
+    RandomGenerator unused = new SplittableRandom(0);
+    examples
+        .training(job.data().heldOutShare(), job.seed())
+        .forEach(
+            row ->
+                examples.fill(
+                    row, true, unused, one, () -> action.accept(one, persons.applyAsLong(row))));
   }
 
   /** The released JSON of a comparison calls these records texts. */

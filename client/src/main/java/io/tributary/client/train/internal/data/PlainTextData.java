@@ -21,17 +21,21 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.Architecture;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.usage.Require;
+import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.InfillingExamples;
 import io.tributary.training.examples.LabelledExamples;
 import io.tributary.training.examples.LabelledTexts;
 import io.tributary.training.examples.MaskedExamples;
 import io.tributary.training.examples.NextTokenExamples;
 import io.tributary.training.examples.RecordExamples;
+import io.tributary.training.examples.SingleTexts;
 import io.tributary.training.examples.SplitExamples;
 import io.tributary.training.examples.TextTokens;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.IntToLongFunction;
+import java.util.function.ObjLongConsumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -105,7 +109,7 @@ final class PlainTextData extends TextData {
   @Override
   public long roughExamples() {
     return isRunningText()
-        ? StoredTexts.of(data.texts()).size() / BYTES_A_TOKEN / contextLength()
+        ? StoredTexts.of(data.texts()).size() / BYTES_A_TOKEN / TextWindows.length(model)
         : count();
   }
 
@@ -122,7 +126,7 @@ final class PlainTextData extends TextData {
       throw new TaskRefusedException("this site's text is too short to predict anything in it");
     }
     DataRules rules = job.data();
-    int length = model.contextLength();
+    int length = TextWindows.planned(model);
     double heldOut = rules.heldOutShare();
     long seed = job.seed();
     return switch (job.objective()) {
@@ -135,6 +139,27 @@ final class PlainTextData extends TextData {
       case CUSTOM, REGRESSION, STATISTICS, ANALYSIS, TOKEN_CLASSIFICATION, MULTI_LABEL ->
           throw new IllegalStateException("no objective of plain texts: " + job.objective());
     };
+  }
+
+  /** If a site has all its text in one file, each window counts as a record. */
+  @Override
+  void forEachTrainingText(ObjLongConsumer<TokenBatch> action) {
+    TokenizedTexts all = tokenized();
+    SingleTexts texts = all.single(job);
+    SplitExamples split = (SplitExamples) examples();
+    IntToLongFunction persons = personOfText();
+    TokenBatch one = TokenBatch.of(model, 1);
+    int window = TextWindows.length(model);
+    for (int text = 0; text < all.count(); text++) {
+      SingleTexts.Text place = texts.text(text);
+      for (long start = place.start(); start + 1 < place.end(); start += window) {
+        long end = Math.min(place.end(), start + window + 1);
+        if (split.heldOutWithin(start, end) == 0) {
+          one.setWindow(0, all.tokens().window(start, end));
+          action.accept(one, all.count() == 1 ? start : persons.applyAsLong(text));
+        }
+      }
+    }
   }
 
   private SplitExamples labelled(TokenizedTexts texts) {

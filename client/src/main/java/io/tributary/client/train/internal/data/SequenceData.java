@@ -15,10 +15,12 @@ import io.tributary.training.TrainingEngine;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.Examples;
+import io.tributary.training.examples.RareTokens;
 import io.tributary.training.examples.RecordExamples;
 import io.tributary.training.scoring.Bootstrap;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
@@ -47,6 +49,9 @@ abstract class SequenceData extends Dataset {
   /** Returns the records to score as a test set, and warns of what is cut or left out. */
   abstract List<int[]> testRecords(String name, Consumer<String> warnings);
 
+  /** Gives a language model's training texts, as {@link RareTokens.Records} does. */
+  void forEachTrainingText(ObjLongConsumer<TokenBatch> action) {}
+
   /** Refuses a job that this site's set-up rules out, whatever its records hold. */
   void requireSetUp() {}
 
@@ -72,7 +77,7 @@ abstract class SequenceData extends Dataset {
       LOG.warn("job={} {}", job.name(), misfits.explanation().orElseThrow());
       throw new TaskRefusedException("at this site " + misfits.refusal().orElseThrow());
     }
-    return new Split.OfSequences(orRefuse(this::examples));
+    return new Split.OfSequences(orRefuse(this::examples), this::forEachTrainingText);
   }
 
   @Override

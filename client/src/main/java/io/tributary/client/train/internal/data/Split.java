@@ -8,17 +8,23 @@ import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.exchange.PooledState;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.ScheduleRules;
+import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.program.Trait;
+import io.tributary.common.random.CounterRandom;
+import io.tributary.common.runtime.Derived;
 import io.tributary.training.Evaluation;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.TrainingProgress;
 import io.tributary.training.TrainingResult;
 import io.tributary.training.examples.ContinuedExamples;
 import io.tributary.training.examples.ExampleSource;
+import io.tributary.training.examples.RareTokens;
 import io.tributary.training.examples.UnitedExamples;
 import io.tributary.training.frozen.HeadVectors;
 import io.tributary.training.frozen.OwnClasses;
+import io.tributary.training.pretrained.BaseTokenizers;
 import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.TableEngine;
 import io.tributary.training.table.TableSums;
@@ -237,8 +243,19 @@ public sealed interface Split {
     }
   }
 
-  /** Sequences of tokens or of patches. */
-  record OfSequences(ExampleSource examples) implements Split {
+  /**
+   * Sequences of tokens or of patches.
+   *
+   * @param records of the training set, by which a schedule finds the rare tokens
+   */
+  record OfSequences(ExampleSource examples, RareTokens.Records records) implements Split {
+    private static final Derived<RareTokens> RARE_TOKENS = new Derived<>();
+
+    /** For a job without a schedule. */
+    public OfSequences(ExampleSource examples) {
+      this(examples, action -> {});
+    }
+
     @Override
     public int trainingCount() {
       return examples.trainingCount();
@@ -281,10 +298,22 @@ public sealed interface Split {
       }
       long count = TrainingEngine.examplesRead(trainingCount(), local);
       return new ContinuedExamples(
-          examples,
+          withRareTokensLimited(task.job(), count * task.job().rounds()),
           TrainingTask.seed(task.job(), task.site(), 0),
           (task.round() - 1) * count,
           count);
+    }
+
+    private ExampleSource withRareTokensLimited(JobSpec job, long read) {
+      ScheduleRules schedule = job.schedule();
+      if (schedule == null || read / trainingCount() <= schedule.rareTokenPasses()) {
+        return examples;
+      }
+      BaseModel base = job.model().base();
+      return RARE_TOKENS
+          .get(
+              examples, base.digest(), () -> new RareTokens(records, BaseTokenizers.spelling(base)))
+          .limitedIn(examples, read / trainingCount(), schedule.rareTokenPasses());
     }
 
     @Override
@@ -321,7 +350,15 @@ public sealed interface Split {
 
     @Override
     public Split plus(Split other) {
-      return new OfSequences(UnitedExamples.of(examples, ((OfSequences) other).examples));
+      OfSequences second = (OfSequences) other;
+      return new OfSequences(
+          UnitedExamples.of(examples, second.examples),
+          action -> {
+            records.forEach(action);
+            second.records.forEach(
+                (one, person) ->
+                    action.accept(one, CounterRandom.deriveSeed(person, trainingCount())));
+          });
     }
   }
 }

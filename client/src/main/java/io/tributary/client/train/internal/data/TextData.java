@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.IntToLongFunction;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -99,6 +100,12 @@ abstract class TextData extends SequenceData {
   @Override
   public int contextLength() {
     return model.contextLength();
+  }
+
+  /** Returns a number for each text that only the texts of the same person share. */
+  final IntToLongFunction personOfText() {
+    long[] persons = StoredTexts.of(data.texts()).persons();
+    return text -> persons == null || persons[text] == 0 ? text : persons[text];
   }
 
   @Override

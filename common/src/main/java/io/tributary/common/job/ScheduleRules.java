@@ -1,0 +1,68 @@
+package io.tributary.common.job;
+
+import com.fasterxml.jackson.annotation.JsonCreator;
+import io.tributary.common.config.Checks;
+import io.tributary.common.model.KebabCase;
+import java.util.Objects;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The job's {@code schedule}: how a language model's steps are spread over sites and rounds. See
+ * docs/design/balanced-rounds.md.
+ *
+ * @param name default balanced
+ * @param passes how often a site reads its examples at least, over all rounds; default 2
+ * @param minSteps how many steps a small site takes over all rounds; default 80
+ * @param rareTokenPasses in how many passes a token counts in the loss if only one of the site's
+ *     records has it; default 1
+ */
+@NullMarked
+public record ScheduleRules(Name name, Integer passes, Integer minSteps, Integer rareTokenPasses) {
+  private static final int MAX_PASSES = 10_000;
+
+  /** The schedules. */
+  public enum Name {
+    /** Short rounds in which a small site's task counts too. */
+    BALANCED,
+    /** No schedule: the job's other keys say everything. */
+    PLAIN;
+
+    @Override
+    public String toString() {
+      return KebabCase.of(this);
+    }
+  }
+
+  /** Fills defaults and checks every value. */
+  @JsonCreator(mode = JsonCreator.Mode.PROPERTIES)
+  public ScheduleRules(
+      @Nullable Name name,
+      @Nullable Integer passes,
+      @Nullable Integer minSteps,
+      @Nullable Integer rareTokenPasses) {
+    if (name == Name.PLAIN) {
+      Checks.absent("schedule.passes", passes, "schedule.name balanced");
+      Checks.absent("schedule.min-steps", minSteps, "schedule.name balanced");
+      Checks.absent("schedule.rare-token-passes", rareTokenPasses, "schedule.name balanced");
+    }
+    this.name = Objects.requireNonNullElse(name, Name.BALANCED);
+    this.passes = Objects.requireNonNullElse(passes, 2);
+    this.minSteps = Objects.requireNonNullElse(minSteps, 80);
+    this.rareTokenPasses = Objects.requireNonNullElse(rareTokenPasses, 1);
+    Checks.range("schedule.passes", this.passes, 1, MAX_PASSES);
+    Checks.range("schedule.min-steps", this.minSteps, 1, 1_000_000);
+    Checks.range("schedule.rare-token-passes", this.rareTokenPasses, 1, MAX_PASSES);
+  }
+
+  /** Returns a schedule with its defaults, as {@code schedule: balanced} does. */
+  @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
+  public static ScheduleRules of(String name) {
+    for (Name known : Name.values()) {
+      if (known.toString().equals(name)) {
+        return new ScheduleRules(known, null, null, null);
+      }
+    }
+    throw new IllegalArgumentException("schedule is " + name + " but must be balanced or plain");
+  }
+}
