@@ -1,6 +1,7 @@
 # What `tributary demo` runs: four departments of a clinic fine-tune one assistant with LoRA.
 name: demo
 seed: 42
+schedule: plain
 rounds: 7
 keep: best
 model:

@@ -20,7 +20,7 @@ from typing import Any
 from . import _core
 
 _JOB_BLOCKS = ("model", "local", "round", "update", "aggregation", "server", "algorithm", "privacy", "evaluate")
-_JOB_KEYS = (*_JOB_BLOCKS, "objective", "keep", "stop-after")  # the others are arguments of simulate too
+_JOB_KEYS = (*_JOB_BLOCKS, "objective", "keep", "stop-after", "schedule")  # the others are arguments of simulate too
 _RULES = ("select", "aggregate", "server_step")
 _NO_SCORES = ("round", "updates", "dropped")
 

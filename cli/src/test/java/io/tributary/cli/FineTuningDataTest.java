@@ -93,6 +93,11 @@ class FineTuningDataTest {
   void theContextFollowsTheDataUnlessTheSitesAreLikeRealOnesOrTheJobIsPrivate() throws IOException {
     conversations("long ".repeat(120) + ",ok,true\n");
     job("from: tiny", "");
+    assertThat(work.run(0, SIMULATE + "whole")).doesNotContain("cut off", "context-length");
+    job("from: tiny", PRIVATE);
+    assertThat(work.run(0, SIMULATE + "whole-private")).doesNotContain("cut off");
+    String earlier = ", defaults: 0.4.0";
+    job("from: tiny", earlier);
     assertThat(work.run(0, SIMULATE + "real"))
         .contains(
             "state model.context-length: 1024", "1 of 31 conversations are cut off at 256 tokens");
@@ -101,10 +106,10 @@ class FineTuningDataTest {
         .doesNotContain("cut off");
     assertThat(work.run(0, SIMULATE + "run --policy none")).contains("completed");
     assertThat(modelOf("run").path("context-length").asInt()).isEqualTo(1024);
-    job("from: tiny", ", privacy: {protect: none}");
+    job("from: tiny", earlier + ", privacy: {protect: none}");
     assertThat(work.run(0, SIMULATE + "stated --policy none"))
         .contains("model.context-length: 1024");
-    job("from: tiny", PRIVATE);
+    job("from: tiny", earlier + PRIVATE);
     assertThat(work.run(0, SIMULATE + "private --policy none"))
         .contains("1 of 31 conversations are cut off at 256 tokens");
   }

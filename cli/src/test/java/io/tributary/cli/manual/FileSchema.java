@@ -114,6 +114,7 @@ enum FileSchema {
           .properties()
           .forEach(key -> properties(job, "data").putIfAbsent(key.getKey(), key.getValue()));
     }
+    properties(job, "schedule").set("passes", RecordSchema.of(Integer.class));
     ObjectNode text = RecordSchema.of(String.class);
     properties(job, "data").set("entities", RecordSchema.typed("array").set("items", text));
     ObjectNode format = RecordSchema.of(ChatFormat.class);

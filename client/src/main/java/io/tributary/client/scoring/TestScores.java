@@ -412,7 +412,7 @@ public final class TestScores {
         .ifPresent(
             answers ->
                 lines.add(
-                    "Answer accuracy counts the %s of %s answers in which every token is the likeliest. Prose can be right with different wording, so judge it by the loss."
+                    "Answer accuracy counts the %s of %s answers in which every token is the likeliest. Free text can be right with different wording, so judge it by generated answers."
                         .formatted(answers.right(), answers.total())));
     List<String> absent = absentClasses();
     if (!absent.isEmpty()) {

@@ -6,7 +6,6 @@ import io.tributary.common.algorithm.ServerRules;
 import io.tributary.common.algorithm.UnweightedMean;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.ScheduleRules;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
@@ -22,6 +21,11 @@ public final class BalancedRounds {
   /** With fewer, momentum overshoots and has no time to come back. */
   static final int MIN_ROUNDS = 10;
 
+  static final int PASSES = 2;
+
+  /** What a small site takes over all rounds, so that the model learns its task. */
+  static final int SMALL_SITE_STEPS = 80;
+
   static final AggregationRules MEAN =
       new AggregationRules(new UnweightedMean(null, null).unbounded());
 
@@ -33,7 +37,7 @@ public final class BalancedRounds {
   /** A site with a handful of examples stops here, short of the schedule's minimum of steps. */
   private static final int MAX_SMALL_SITE_PASSES = 20;
 
-  static final int MAX_MIN_STEPS = 1_000_000;
+  private static final int MAX_MIN_STEPS = 1_000_000;
 
   private BalancedRounds() {}
 
@@ -44,10 +48,10 @@ public final class BalancedRounds {
 
   /** Returns the steps of a site over all rounds of a job that has the schedule. */
   static long steps(JobSpec job, long examples) {
-    ScheduleRules schedule = job.schedule();
     long ofPass = (Math.max(1, examples) - 1) / job.local().batchSize() + 1;
     return Math.max(
-        schedule.passes() * ofPass, Math.min(schedule.minSteps(), MAX_SMALL_SITE_PASSES * ofPass));
+        job.local().siteSteps().minPasses() * ofPass,
+        Math.min(job.schedule().minSteps(), MAX_SMALL_SITE_PASSES * ofPass));
   }
 
   /**
@@ -95,10 +99,10 @@ public final class BalancedRounds {
   }
 
   /**
-   * Returns the factor on a site's learning rate under the schedule. A site takes a step in every
-   * round, so one that has fewer steps than the job has rounds makes them shorter.
+   * Returns the factor on a site's learning rate under the schedule. Where rounds are so many that
+   * a small site's one step in each is more than its share, it makes them shorter.
    */
   public static double rateFactor(JobSpec job, long examples) {
-    return Math.min(1, (double) steps(job, examples) / job.rounds());
+    return job.local().steps() > 1 ? 1 : Math.min(1, (double) steps(job, examples) / job.rounds());
   }
 }

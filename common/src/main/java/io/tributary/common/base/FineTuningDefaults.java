@@ -7,7 +7,6 @@ import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.Momentum;
 import io.tributary.common.algorithm.ServerRules;
 import io.tributary.common.algorithm.SiteSteps;
-import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
@@ -466,24 +465,33 @@ public final class FineTuningDefaults {
     return job.at("/algorithm/name").asText("fedavg").equals("fedavg");
   }
 
+  /** A program that copies the job without its schedule gets the rounds of release 0.4.0. */
   private void fillSchedule() {
-    ScheduleRules usual = ScheduleRules.of("balanced");
-    if (!stated.states("schedule")) {
-      // Without the key, more rounds have always given a small site more steps.
-      long rounds = Math.max(BalancedRounds.ROUNDS, job.path("rounds").asLong());
-      long minSteps = usual.minSteps() * rounds / BalancedRounds.ROUNDS;
-      fill(
-          "schedule",
-          Kinds.with(usual, "min-steps", (int) Math.min(BalancedRounds.MAX_MIN_STEPS, minSteps)),
-          BALANCED + "; min-steps rises beside a large site");
-    } else if (tunes("lora") && !is("local.optimizer", "sgd") && has("local.learning-rate")) {
+    fill(
+        "schedule",
+        ScheduleRules.of("balanced"),
+        BALANCED + "; min-steps rises beside a large site");
+    if (stated.states("schedule")
+        && tunes("lora")
+        && !is("local.optimizer", "sgd")
+        && has("local.learning-rate")) {
       double first = job.at("/local/learning-rate").asDouble();
       fill("local.final-learning-rate", Math.min(first, FINAL_BALANCED_RATE), BALANCED);
     }
     if (!has("local.epochs")) {
-      fill("local.steps", 1, "the fewest of a round: the schedule gives each site its number");
+      int usual = BalancedRounds.SMALL_SITE_STEPS;
+      int inAll = Math.min(usual, job.at("/schedule/min-steps").asInt(usual));
+      fill(
+          "local.steps",
+          Math.max(1, inAll / BalancedRounds.ROUNDS),
+          BALANCED + "; the schedule may give a site more");
     }
-    fill("local.site-steps", TunedDefaults.BY_DATA, BALANCED);
+    fill("local.site-steps.least", 1, BALANCED);
+    fill("local.site-steps.most", LocalTraining.MAX_STEPS, BALANCED);
+    fill(
+        "local.site-steps.min-passes",
+        BalancedRounds.PASSES,
+        BALANCED + "; set it by schedule.passes");
     fill("keep", "last", BALANCED + ": answers still improve while the validation loss rises");
     fillBalanced();
   }
@@ -491,8 +499,13 @@ public final class FineTuningDefaults {
   private void fillProseRounds() {
     int rounds = Math.min(BalancedRounds.ROUNDS, job.path("rounds").asInt(BalancedRounds.ROUNDS));
     fill(
-        "local.steps", ProseRule.SMALL_SITE_STEPS / rounds, BALANCED + "; a large site takes more");
-    fill("local.site-steps", new SiteSteps(1, LocalTraining.MAX_STEPS, ProseRule.PASSES), BALANCED);
+        "local.steps",
+        BalancedRounds.SMALL_SITE_STEPS / rounds,
+        BALANCED + "; a large site takes more");
+    fill(
+        "local.site-steps",
+        new SiteSteps(1, LocalTraining.MAX_STEPS, BalancedRounds.PASSES),
+        BALANCED);
     fillBalanced();
   }
 

@@ -76,6 +76,9 @@ final class FineTuningResolver {
     StatedMarks.mark(job, key -> true);
     job.withObjectProperty("model").remove(List.of("from", "revision", "chat-format", "head"));
     JobKeys.unset(job, SHARED_NOISE);
+    if (ScheduleKeys.movePasses(job)) {
+      reasons.put(ScheduleKeys.PASSES, "from schedule.passes");
+    }
     replaceTokensByIds();
     fillFromContinued();
     TransformerConfig start =

@@ -3,7 +3,6 @@ package io.tributary.common.base;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.SiteSteps;
-import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.model.TuningRules;
@@ -65,9 +64,6 @@ public final class FittedRounds {
 
   /** Returns how often a site reads its examples; 0 if that depends on their number. */
   public static int passes(JobSpec job) {
-    if (job.schedule() != null) {
-      return job.schedule().passes();
-    }
     return TunedDefaults.spreadsPasses(job)
         ? job.local().siteSteps().minPasses()
         : (int)
@@ -105,15 +101,14 @@ public final class FittedRounds {
       return job;
     }
     int passes = fittedPasses(stated, job);
-    int minSteps = ProseRule.appliesTo(job) ? Math.max(1, ProseRule.SMALL_SITE_STEPS / rounds) : 1;
+    int steps =
+        BalancedRounds.areIn(job) ? Math.max(1, BalancedRounds.SMALL_SITE_STEPS / rounds) : 1;
     ObjectNode keys =
         JobKeys.of(
-            job.schedule() != null
-                ? Kinds.with(job, "schedule", Kinds.with(job.schedule(), "passes", passes))
-                : job.withLocal(
-                    job.local()
-                        .withSteps(minSteps)
-                        .withSiteSteps(new SiteSteps(1, LocalTraining.MAX_STEPS, passes))));
+            job.withLocal(
+                job.local()
+                    .withSteps(steps)
+                    .withSiteSteps(new SiteSteps(1, LocalTraining.MAX_STEPS, passes))));
     keys.put("rounds", rounds)
         .withObjectProperty("evaluate")
         .put("every", (rounds - 1) / job.rounds() + 1);

@@ -12,10 +12,6 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class ProseRule {
-  static final int PASSES = 2;
-
-  static final int SMALL_SITE_STEPS = 80;
-
   private ProseRule() {}
 
   /** That release recognizes these rounds by their numbers. */
@@ -34,7 +30,7 @@ public final class ProseRule {
 
   /**
    * Returns the factor on a site's learning rate. A small site's steps shrink until they add up to
-   * two passes for free text, and otherwise to {@link #SMALL_SITE_STEPS}.
+   * two passes for free text, and otherwise to {@link BalancedRounds#SMALL_SITE_STEPS}.
    */
   public static double rateFactor(JobSpec job, long examples, BooleanSupplier prose) {
     if (!appliesTo(job)) {
@@ -44,11 +40,15 @@ public final class ProseRule {
     double longer =
         FittedRounds.isFitted(job) ? 1 : Math.max(1, (double) job.rounds() / BalancedRounds.ROUNDS);
     double forProse =
-        longer * Math.max(PASSES, FittedRounds.passes(job)) * examples / job.local().batchSize();
+        longer
+            * Math.max(BalancedRounds.PASSES, FittedRounds.passes(job))
+            * examples
+            / job.local().batchSize();
     if (steps <= forProse) {
       return 1;
     }
-    double forForms = FittedRounds.isFitted(job) ? Math.max(forProse, SMALL_SITE_STEPS) : steps;
+    double forForms =
+        FittedRounds.isFitted(job) ? Math.max(forProse, BalancedRounds.SMALL_SITE_STEPS) : steps;
     return Math.min(1, (prose.getAsBoolean() ? forProse : forForms) / steps);
   }
 }

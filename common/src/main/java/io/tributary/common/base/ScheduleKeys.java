@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.ServerRules;
 import io.tributary.common.base.FineTuningDefaults.NewDefault;
+import io.tributary.common.config.Checks;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.model.HeadRules;
 import java.util.ArrayList;
@@ -12,14 +13,38 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
-/** Decides whether a file without the key {@code schedule} gets balanced rounds. */
+/** Reads the key {@code schedule}, and decides whether a file without it gets balanced rounds. */
 @NullMarked
 final class ScheduleKeys {
+  static final String PASSES = "local.site-steps.min-passes";
+
   private ScheduleKeys() {}
 
   static boolean asksForNone(StatedJob stated) {
     JsonNode schedule = stated.keys().path("schedule");
     return (schedule.isObject() ? schedule.path("name") : schedule).asText().equals("plain");
+  }
+
+  /** Moves {@code schedule.passes} to where a whole job has it. Returns whether it was there. */
+  static boolean movePasses(ObjectNode job) {
+    JsonNode passes =
+        job.get("schedule") instanceof ObjectNode group ? group.remove("passes") : null;
+    if (passes == null || passes.isNull()) {
+      return false;
+    } else if (!passes.isInt()) {
+      throw new IllegalArgumentException(
+          "schedule.passes is " + passes + " but must be a whole number");
+    } else if (job.at("/schedule/name").asText().equals("plain")) {
+      Checks.absent("schedule.passes", passes, "schedule.name balanced");
+    }
+    Checks.range("schedule.passes", passes.asInt(), 1, 10_000);
+    if (!JobKeys.fill(job, PASSES, passes.asInt())) {
+      throw new IllegalArgumentException(
+          "schedule.passes sets " + PASSES + ": leave one of them out");
+    }
+    JobKeys.fill(job, "local.site-steps.least", 1);
+    JobKeys.fill(job, "local.site-steps.most", LocalTraining.MAX_STEPS);
+    return true;
   }
 
   /** Whether balanced rounds are the default for such a model. */

@@ -3,7 +3,6 @@ package io.tributary.common.base;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.SiteSteps;
 import io.tributary.common.job.JobSpec;
-import java.util.Objects;
 import org.jspecify.annotations.NullMarked;
 
 /** How many steps a site takes where the defaults of fine-tuning leave that to its data. */
@@ -26,15 +25,15 @@ public final class TunedDefaults {
     if (!followsData(job) || local.steps() == null) {
       return local;
     }
-    SiteSteps range = Objects.requireNonNullElse(local.siteSteps(), BY_DATA);
+    SiteSteps range = local.siteSteps();
     long stepsOfPass = (examples - 1) / local.batchSize() + 1;
     long steps = Math.min(local.steps(), stepsOfPass);
-    if (job.schedule() != null) {
-      long share = (BalancedRounds.steps(job, examples) - 1) / Math.max(1, job.rounds()) + 1;
-      steps = Math.max(local.steps(), share);
-    } else if (spreadsPasses(job)) {
-      steps =
-          Math.max(steps, (stepsOfPass * range.minPasses() - 1) / Math.max(1, job.rounds()) + 1);
+    if (spreadsPasses(job)) {
+      long inAll =
+          job.schedule() != null
+              ? BalancedRounds.steps(job, examples)
+              : stepsOfPass * range.minPasses();
+      steps = Math.max(steps, (inAll - 1) / Math.max(1, job.rounds()) + 1);
     }
     return local.withSteps((int) Math.max(range.least(), Math.min(range.most(), steps)));
   }
@@ -48,7 +47,6 @@ public final class TunedDefaults {
 
   /** Whether each round continues in a site's examples where the last one stopped. */
   public static boolean spreadsPasses(JobSpec job) {
-    return job.schedule() != null
-        || (job.local().siteSteps() != null && job.local().siteSteps().minPasses() != null);
+    return job.local().siteSteps() != null && job.local().siteSteps().minPasses() != null;
   }
 }

@@ -51,7 +51,7 @@ record Combination(
         "model.personal",
         "evaluate.on: test",
         "only the sites have whole models; evaluate there");
-    if (local.siteSteps() != null && local.siteSteps().minPasses() != null) {
+    if (hasPasses(local)) {
       String passes = "local.site-steps.min-passes";
       forbid(records, passes, noisy, "batches are drawn by chance; leave it out");
       forbid(local.epochs() != null, passes, "local.epochs", "leave one of them out");
@@ -155,18 +155,20 @@ record Combination(
         schedule,
         "privacy.protect record",
         "DP-SGD has its own steps; leave the schedule out");
-    String passes = "set schedule.passes, which counts the passes of the whole job";
-    forbid(local.epochs() != null, schedule, "local.epochs", passes);
     forbid(
-        local.siteSteps() != null && local.siteSteps().minPasses() != null,
+        local.epochs() != null,
         schedule,
-        "local.site-steps.min-passes",
-        passes);
+        "local.epochs",
+        "set schedule.passes, which counts the passes of the whole job");
     forbid(
-        aggregation.rule() instanceof WeightedMean,
+        !hasPasses(local),
         schedule,
-        "aggregation.rule weighted-mean",
-        "a large site already counts by its steps; take unweighted-mean");
+        "a job without local.site-steps.min-passes",
+        "add that key, or leave the schedule out");
+  }
+
+  static boolean hasPasses(LocalTraining local) {
+    return local.siteSteps() != null && local.siteSteps().minPasses() != null;
   }
 
   boolean allowsSolvedHead(DataRules data) {

@@ -517,11 +517,11 @@ public record JobSpec(
             keep,
             privacy,
             evaluate);
-    combination.requireFit();
     schedule = schedule == null || schedule.name() == ScheduleRules.Name.PLAIN ? null : schedule;
     if (schedule != null) {
       combination.requireFitForSchedule(objective);
     }
+    combination.requireFit();
     boolean noisy = privacy != null && privacy.protect() == PrivacyRules.Protect.RECORD;
     if (local.head() == LocalTraining.Head.CONTINUED
         || (local.head() == LocalTraining.Head.NOISY && !noisy)) {
@@ -591,7 +591,10 @@ public record JobSpec(
   private static void requireActivations(TextModelConfig model, long batchSize) {
     long tokens = batchSize * model.contextLength();
     if (model.base() != null) { // computed in micro-batches
-      requireAtMost("batch", tokens, MAX_BATCH_TOKENS, model, batchSize);
+      // A language model's window stands for its context, which only long conversations fill.
+      Integer window = model.head().languageModel() ? model.head().window() : null;
+      long planned = window == null ? tokens : Math.min(tokens, batchSize * window);
+      requireAtMost("batch", planned, MAX_BATCH_TOKENS, model, batchSize);
       return;
     }
     requireAtMost(
@@ -682,9 +685,10 @@ public record JobSpec(
         schedule);
   }
 
-  /** The same job with other local training. */
+  /** The same job with other local training. If that has no passes, the job loses its schedule. */
   public JobSpec withLocal(LocalTraining other) {
-    return Kinds.with(this, "local", other);
+    boolean keepsSchedule = schedule == null || (other != null && Combination.hasPasses(other));
+    return Kinds.with(keepsSchedule ? this : Kinds.with(this, "schedule", null), "local", other);
   }
 
   /** The same job with other bounds, or another form, of updates. */

@@ -9,18 +9,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The job's {@code schedule}: how a language model's steps are spread over sites and rounds. See
- * docs/design/balanced-rounds.md.
+ * docs/design/balanced-rounds.md. Its passes are {@code local.site-steps.min-passes}.
  *
  * @param name default balanced
- * @param passes how often a site reads its examples at least, over all rounds; default 2
  * @param minSteps how many steps a small site takes over all rounds; default 80
  * @param rareTokenPasses in how many passes a token counts in the loss if only one of the site's
  *     records has it; default 1
  */
 @NullMarked
-public record ScheduleRules(Name name, Integer passes, Integer minSteps, Integer rareTokenPasses) {
-  private static final int MAX_PASSES = 10_000;
-
+public record ScheduleRules(Name name, Integer minSteps, Integer rareTokenPasses) {
   /** The schedules. */
   public enum Name {
     /** Short rounds in which a small site's task counts too. */
@@ -37,22 +34,16 @@ public record ScheduleRules(Name name, Integer passes, Integer minSteps, Integer
   /** Fills defaults and checks every value. */
   @JsonCreator(mode = JsonCreator.Mode.PROPERTIES)
   public ScheduleRules(
-      @Nullable Name name,
-      @Nullable Integer passes,
-      @Nullable Integer minSteps,
-      @Nullable Integer rareTokenPasses) {
+      @Nullable Name name, @Nullable Integer minSteps, @Nullable Integer rareTokenPasses) {
     if (name == Name.PLAIN) {
-      Checks.absent("schedule.passes", passes, "schedule.name balanced");
       Checks.absent("schedule.min-steps", minSteps, "schedule.name balanced");
       Checks.absent("schedule.rare-token-passes", rareTokenPasses, "schedule.name balanced");
     }
     this.name = Objects.requireNonNullElse(name, Name.BALANCED);
-    this.passes = Objects.requireNonNullElse(passes, 2);
     this.minSteps = Objects.requireNonNullElse(minSteps, 80);
     this.rareTokenPasses = Objects.requireNonNullElse(rareTokenPasses, 1);
-    Checks.range("schedule.passes", this.passes, 1, MAX_PASSES);
     Checks.range("schedule.min-steps", this.minSteps, 1, 1_000_000);
-    Checks.range("schedule.rare-token-passes", this.rareTokenPasses, 1, MAX_PASSES);
+    Checks.range("schedule.rare-token-passes", this.rareTokenPasses, 1, 10_000);
   }
 
   /** Returns a schedule with its defaults, as {@code schedule: balanced} does. */
@@ -60,7 +51,7 @@ public record ScheduleRules(Name name, Integer passes, Integer minSteps, Integer
   public static ScheduleRules of(String name) {
     for (Name known : Name.values()) {
       if (known.toString().equals(name)) {
-        return new ScheduleRules(known, null, null, null);
+        return new ScheduleRules(known, null, null);
       }
     }
     throw new IllegalArgumentException("schedule is " + name + " but must be balanced or plain");

@@ -123,7 +123,8 @@ public final class OlderClones {
     }
     boolean steps = set.contains("local.steps");
     boolean epochs = set.contains("local.epochs");
-    if ((steps || epochs || noisy) && set.stream().noneMatch(key -> key.startsWith("schedule"))) {
+    if ((steps || epochs || noisy || set.contains("local"))
+        && set.stream().noneMatch(key -> key.startsWith("schedule"))) {
       clone.remove("schedule");
     }
     if (set.contains("local") || !(steps || epochs || noisy)) {

@@ -3,6 +3,8 @@ package io.tributary.common.base;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tributary.common.algorithm.AggregationRules;
+import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.ScheduleRules;
@@ -40,7 +42,7 @@ class ScheduleKeysTest {
     JobSpec job = job("");
 
     assertThat(job).isEqualTo(job("schedule: balanced")).isEqualTo(JobSpec.fromJson(job.toJson()));
-    assertThat(job.schedule()).isEqualTo(new ScheduleRules(ScheduleRules.Name.BALANCED, 2, 80, 1));
+    assertThat(job.schedule()).isEqualTo(new ScheduleRules(ScheduleRules.Name.BALANCED, 80, 1));
     assertThat(job.model().textConfig().contextLength()).isEqualTo(2_048);
     assertThat(TextWindows.planned(job.model().textConfig())).isEqualTo(256);
     assertThat(ProseRule.appliesTo(job)).isFalse();
@@ -54,10 +56,10 @@ class ScheduleKeysTest {
       value = {
         "schedule: balanced, rounds: 4; rounds",
         "schedule: balanced, rounds: 60; rounds",
-        "schedule: {passes: 5}; schedule.passes",
+        "schedule: {passes: 5}; local.site-steps.min-passes",
         "schedule: {rare-token-passes: 5}; schedule.rare-token-passes",
         "schedule: balanced, local: {learning-rate: 0.0005}; local.learning-rate",
-        "schedule: balanced, local: {batch-size: 8}; local.batch-size",
+        "schedule: balanced, local: {batch-size: 4096}; local.batch-size",
         "schedule: balanced, stop-after: 3; stop-after",
         "schedule: balanced, keep: best; keep"
       })
@@ -68,7 +70,7 @@ class ScheduleKeysTest {
 
   @Test
   void theRoundsDivideTheSameSteps() {
-    for (int rounds : List.of(1, 4, 20, 40)) {
+    for (int rounds : List.of(1, 4, 10, 20)) {
       JobSpec job = job("schedule: balanced, rounds: " + rounds);
 
       assertThat(TunedDefaults.atSite(job, 20).steps() * rounds).isEqualTo(80);
@@ -94,6 +96,17 @@ class ScheduleKeysTest {
   }
 
   @Test
+  void aProgramThatReplacesAJobsPartsGetsWhatItGotFromTheLastRelease() {
+    JobSpec earlier = job("defaults: 0.4.0");
+    LocalTraining own = LocalTraining.builder().learningRate(0.001).epochs(1).build();
+
+    assertThat(job("").local()).isEqualTo(earlier.local());
+    assertThat(job("").withLocal(own).schedule()).isNull();
+    assertThat(TunedDefaults.atSite(job("").withAggregation(AggregationRules.DEFAULT), 500))
+        .isEqualTo(TunedDefaults.atSite(earlier, 500));
+  }
+
+  @Test
   void aPrivateJobHasNoScheduleAndSoNoRuleForRareTokens() {
     assertThat(job("privacy: {protect: record, epsilon: 3, delta: 1.0e-5}").schedule()).isNull();
   }
@@ -104,7 +117,6 @@ class ScheduleKeysTest {
       value = {
         "schedule: balanced, privacy: {protect: record, epsilon: 3, delta: 1.0e-5}; DP-SGD has its own",
         "schedule: balanced, local: {epochs: 2}; set schedule.passes",
-        "schedule: balanced, aggregation: {rule: weighted-mean}; take unweighted-mean",
         "schedule: cosine; must be balanced or plain",
         "schedule: {passes: 0}; schedule.passes is 0",
         "schedule: {name: plain, passes: 2}; schedule.passes"

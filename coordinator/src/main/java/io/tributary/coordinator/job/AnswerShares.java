@@ -78,8 +78,8 @@ public final class AnswerShares {
 
   private String legend() {
     return scored.rightAnswers().right() == 0
-        ? "No answer is right in every token. That is usual for prose, so judge prose by the loss. If answers must be exact, the model has not learned them."
-        : "An answer is right if each of its tokens is the model's likeliest. Prose can be right with different wording, so judge it by the loss.";
+        ? "No answer is right in every token. That is usual for free text, which `tributary evaluate` scores by generated answers. If answers must be exact, the model has not learned them."
+        : "An answer is right if each of its tokens is the model's likeliest. Free text can be right with different wording, so score it by `tributary evaluate`.";
   }
 
   /** The table of the sites, and what it says. A test set has none. */

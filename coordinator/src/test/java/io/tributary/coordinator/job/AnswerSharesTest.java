@@ -56,7 +56,7 @@ class AnswerSharesTest {
 
   @Test
   void noSiteIsNamedForProseOrAmongItsLikeOrAlone() {
-    assertThat(of(0, 50, 0, 20).remark()).contains("usual for prose").doesNotContain("warning");
+    assertThat(of(0, 50, 0, 20).remark()).contains("usual for free text").doesNotContain("warning");
     assertThat(of(2, 50, 0, 20).warnings()).isEmpty();
     assertThat(of(30, 50, 8, 20).warnings()).isEmpty();
     assertThat(of(1, 50).warnings()).isEmpty();

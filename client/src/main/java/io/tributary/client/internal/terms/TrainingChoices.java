@@ -51,7 +51,8 @@ public final class TrainingChoices {
     LocalTraining own = job.local().withSteps(training.steps());
     // A site's own number holds even for few examples.
     if (job.schedule() != null) {
-      return job.withLocal(own.withSiteSteps(new SiteSteps(training.steps(), training.steps())));
+      return job.withLocal(
+          own.withSiteSteps(new SiteSteps(training.steps(), training.steps(), range.minPasses())));
     }
     return job.withLocal(TunedDefaults.followsData(job) ? own.withSiteSteps(null) : own);
   }

@@ -2,6 +2,7 @@ package io.tributary.coordinator.internal.planning;
 
 import io.tributary.common.base.BalancedRounds;
 import io.tributary.common.base.FittedRounds;
+import io.tributary.common.base.ProseRule;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.history.PlanNote;
@@ -122,7 +123,8 @@ public final class Planner {
           job.forProse()
               .filter(
                   other ->
-                      askDraft(submitted).haveOnlyProse()
+                      ProseRule.appliesTo(draft(submitted, facts))
+                          && askDraft(submitted).haveOnlyProse()
                           && askDraft(submitted).holdFor(askDraft(other))
                           && absent.holdFor(drafts(submitted), drafts(other)));
       prose.ifPresent(any -> notes.add(PlanNote.Kind.PROSE, List.of(), List.of(), null));
