@@ -70,7 +70,7 @@ class WholeConversationsTest {
     site("clinic", 20, i -> i + "NOT WELL. ".repeat(i < 5 ? 300 : 30), i -> "go");
 
     assertThat(simulate("model: {from: tiny}", "run"))
-        .contains("learned whole at clinic: 0 % are cut off at 2,048 tokens", "25 % are left out")
+        .contains("learned whole at clinic: 25 % are longer than 2,048 tokens", "25 % are left out")
         .doesNotContain("at office");
     assertThat(answer("run", 77 + "NOT WELL. ".repeat(30))).isEqualTo("go");
   }
@@ -98,7 +98,7 @@ class WholeConversationsTest {
     System.setProperty(NATIVE_BYTES, "7m");
     try {
       assertThat(simulate("model: {from: tiny}, schedule: {min-steps: 2}, rounds: 1", "run"))
-          .contains("at clinic: 100 % are cut off", "the site lacks the memory", "2/2");
+          .contains("at clinic: 100 % are longer than", "the site lacks the memory", "2/2");
     } finally {
       if (before == null) {
         System.clearProperty(NATIVE_BYTES);
@@ -161,6 +161,15 @@ class WholeConversationsTest {
 
     assertThat(answer("direct", "bill 33")).isEqualTo("pay");
     assertThat(answer("run", "bill 33")).isEqualTo(thought);
+    here.write("new.jsonl", "{\"prompt\": \"bill 33\"}");
+    assertThat(here.run(0, "predict --model ~run --data ~new.jsonl")).contains("</think>");
+    assertThat(here.run(0, "predict --model ~run --data ~new.jsonl --no-think --max-tokens 3"))
+        .doesNotContain("<th");
+    assertThat(
+            here.json("evaluate --model ~run --data ~sites/shop.jsonl")
+                .at("/generated/exactMatch/value")
+                .asDouble())
+        .isOne();
     for (String run : List.of("direct", "run")) {
       here.run(0, "model export --model ~%s --format safetensors --out ~%1$s-hf".formatted(run));
     }

@@ -5,6 +5,7 @@ import io.tributary.client.internal.terms.ComputeChoices;
 import io.tributary.client.process.EngineRules;
 import io.tributary.client.process.PretrainedEngines;
 import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.base.TextWindows;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.TransformerConfig;
@@ -97,7 +98,7 @@ record JobMemory(
         job.types().values(),
         model.wholeLayout().trainableCount(),
         commonest(job.types()),
-        model.contextLength(),
+        TextWindows.planned(model),
         need.engine().toString(),
         job.types().bytes(),
         need.totalBytes(),

@@ -6,6 +6,7 @@ import io.tributary.cli.Verb;
 import io.tributary.cli.model.ModelHome;
 import io.tributary.cli.model.ModelPath;
 import io.tributary.cli.options.TableOptions;
+import io.tributary.cli.options.ThinkOption;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.data.DataSource;
@@ -123,6 +124,7 @@ final class EvaluateCommand extends Verb {
               + " tokens.")
   private @Nullable Integer answers;
 
+  @Mixin private ThinkOption thinking;
   @Mixin private TableOptions tables;
   @Mixin private Output output;
 
@@ -137,7 +139,7 @@ final class EvaluateCommand extends Verb {
   public Integer call() throws IOException {
     Usage.require(
         answers == null || answers >= 0, "--answers is " + answers + " but must be 0 or more");
-    AskedModel asked = AskedModel.at(model);
+    AskedModel asked = thinking.appliedTo(AskedModel.at(model));
     ModelHome.warnIfUnfinished(model, asked.description(), err());
     tables.defaultToDatasetOf(model);
     ModelConfig config = asked.description().config();

@@ -165,8 +165,9 @@ final class GeneratedScores {
     }
   }
 
+  /** Some formats open the think block in the prompt, so an answer has only its end. */
   private static String withoutThinking(String answer) {
-    return answer.replaceFirst("(?s)^\\s*<think>.*?</think>", "");
+    return answer.replaceFirst("(?s)^.*?</think>", "");
   }
 
   JsonNode json() {

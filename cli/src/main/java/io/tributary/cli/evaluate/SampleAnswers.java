@@ -46,7 +46,8 @@ final class SampleAnswers {
     List<String> old =
         before == null
             ? null
-            : answers(new AskedModel(model.path(), model.description(), () -> before), asked);
+            : answers(
+                new AskedModel(model.path(), model.description(), () -> before, false), asked);
     List<String> now = answers(model, asked);
     return IntStream.range(0, count)
         .mapToObj(

@@ -186,7 +186,7 @@ final class JobNewCommand extends Verb {
         if (out != null) {
           ConversationFiles.roles(source).ifPresent(out()::println);
         }
-        return write(draft, "its context length comes from your conversations.");
+        return write(draft, "it fine-tunes a chat model on your conversations.");
       }
       if (LanguageModelDraft.isWanted(corpus, wanted)) {
         String draft = LanguageModelDraft.of(corpus, from, model, name, sites);

@@ -6,6 +6,7 @@ import io.tributary.cli.model.ModelHome;
 import io.tributary.cli.model.ModelPath;
 import io.tributary.cli.options.NewOutput;
 import io.tributary.cli.options.TableOptions;
+import io.tributary.cli.options.ThinkOption;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.data.AnnotatedText;
@@ -140,6 +141,7 @@ final class PredictCommand extends Verb {
               + " for a model that was trained to think.")
   private Integer maxTokens;
 
+  @Mixin private ThinkOption thinking;
   @Mixin private TableOptions tables;
 
   private final Counted shown = new Counted();
@@ -151,7 +153,7 @@ final class PredictCommand extends Verb {
 
   @Override
   public Integer call() throws IOException {
-    AskedModel asked = AskedModel.at(model);
+    AskedModel asked = thinking.appliedTo(AskedModel.at(model));
     tables.defaultToDatasetOf(model);
     ModelDescription description = asked.description();
     TableConfig table = description.table();

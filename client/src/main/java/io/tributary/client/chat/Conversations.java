@@ -98,7 +98,7 @@ public final class Conversations {
 
   /** A site that lacks the memory for its longest conversations cuts them, and still takes part. */
   private Encoded withinMemory(ChatEncoder encoder, TextModelConfig model) {
-    Encoded whole = encode(encoder, model.contextLength());
+    Encoded whole = encode(encoder, model.contextLength(), false);
     TextLengths lengths = whole.report().lengths();
     int planned = TextWindows.planned(model);
     if (planned == model.contextLength() || lengths == null || lengths.longest() <= planned) {
@@ -112,18 +112,19 @@ public final class Conversations {
         "this machine has memory for conversations of {} tokens, so it takes that in place of model.context-length {}",
         tokens,
         model.contextLength());
-    return encode(encoder, tokens);
+    return encode(encoder, tokens, true);
   }
 
   private Encoded asBytes(Stack stack) {
-    return KEPT.get(texts, stack, () -> encode(ChatEncoder.ofBytes(stack), ChatExamples.UNCUT));
+    return KEPT.get(
+        texts, stack, () -> encode(ChatEncoder.ofBytes(stack), ChatExamples.UNCUT, false));
   }
 
   private static boolean waitsForBase(JobSpec job) {
     return job.model().base() != null && BaseFiles.find(job.model().base()).isEmpty();
   }
 
-  private Encoded encode(ChatEncoder encoder, int contextLength) {
+  private Encoded encode(ChatEncoder encoder, int contextLength, boolean lacksMemory) {
     ChatExamples examples =
         new ChatExamples(
             texts.encodeEach(
@@ -131,7 +132,8 @@ public final class Conversations {
                 text -> ChatExamples.encode(messages(text), encoder, contextLength)),
             index -> messages(texts.annotated(index)),
             encoder,
-            contextLength);
+            contextLength,
+            lacksMemory);
     boolean standsIn = contextLength == ChatExamples.UNCUT;
     return new Encoded(
         examples,
@@ -159,7 +161,8 @@ public final class Conversations {
   public ConversationFit fit(JobSpec job, boolean withShares) {
     Encoded encoded = encoded(job);
     ConversationReport report = encoded.report();
-    ConversationFit.Builder fit = ConversationFit.newBuilder().setThinks(encoded.thinks());
+    ConversationFit.Builder fit =
+        ConversationFit.newBuilder().setThinks(encoded.thinks()).setWithheld(!withShares);
     int context = job.model().textConfig().contextLength();
     if (withShares && report.contextLength() == null) {
       long tooLong =
@@ -167,7 +170,7 @@ public final class Conversations {
       fit.setLongInBytesPercent(percent(tooLong, report.count()));
     } else if (withShares && (report.cut() > 0 || !report.leftOut().isEmpty())) {
       long leftOut = report.leftOut().values().stream().mapToLong(count -> count).sum();
-      fit.setCutPercent(percent(report.cut() - report.cutToNoTarget(), report.count()))
+      fit.setCutPercent(percent(report.cut(), report.count()))
           .setLeftOutPercent(percent(leftOut, report.count()))
           .setMaxTokens(report.contextLength());
     }

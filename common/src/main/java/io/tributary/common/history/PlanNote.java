@@ -156,10 +156,13 @@ public record PlanNote(
               "The job makes a few long rounds in place of balanced ones, because the texts are prose at every site that tells. If answers must be exact, state rounds: 20.";
           case CONVERSATIONS_CUT -> "Not all conversations are learned whole at " + who + why + ".";
           case CONVERSATIONS_UNCOUNTED ->
-              "Some conversations may be too long for model.context-length at %s%s. A site counts their tokens once it has the model, and `job show` then says how many are cut off."
-                  .formatted(who, why);
+              reason == null
+                  ? "How many conversations are too long is not reported by %s, because of policy.statistics or DP-SGD. `tributary client data` there counts them."
+                      .formatted(who)
+                  : "Some conversations may be too long for model.context-length at %s%s. A site counts their tokens once it has the model, and `job show` then says how many are cut off."
+                      .formatted(who, why);
           case THINKS ->
-              "Most answers of a site have a think block, so the trained model thinks before it answers.";
+              "Most answers of a site have a think block, so the trained model thinks before it answers. If other answers have none, ask for those with --no-think.";
           case FALLBACK_FOR_RELEASE ->
               earlier
                   + "of an older release at %s. For today's defaults, upgrade there, or name only the other sites under `sites`."

@@ -1,6 +1,7 @@
 package io.tributary.common.job;
 
 import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.tributary.common.config.Checks;
 import io.tributary.common.model.KebabCase;
 import java.util.Objects;
@@ -32,7 +33,6 @@ public record ScheduleRules(Name name, Integer minSteps, Integer rareTokenPasses
   }
 
   /** Fills defaults and checks every value. */
-  @JsonCreator(mode = JsonCreator.Mode.PROPERTIES)
   public ScheduleRules(
       @Nullable Name name, @Nullable Integer minSteps, @Nullable Integer rareTokenPasses) {
     if (name == Name.PLAIN) {
@@ -44,6 +44,21 @@ public record ScheduleRules(Name name, Integer minSteps, Integer rareTokenPasses
     this.rareTokenPasses = Objects.requireNonNullElse(rareTokenPasses, 1);
     Checks.range("schedule.min-steps", this.minSteps, 1, 1_000_000);
     Checks.range("schedule.rare-token-passes", this.rareTokenPasses, 1, 10_000);
+  }
+
+  /** {@code passes} is gone once {@code model.from} is resolved, but is a key that errors name. */
+  @JsonCreator(mode = JsonCreator.Mode.PROPERTIES)
+  static ScheduleRules read(
+      @JsonProperty("name") @Nullable Name name,
+      @JsonProperty("passes") @Nullable Integer passes,
+      @JsonProperty("min-steps") @Nullable Integer minSteps,
+      @JsonProperty("rare-token-passes") @Nullable Integer rareTokenPasses) {
+    if (passes != null) {
+      throw new IllegalArgumentException(
+          "schedule.passes needs model.from: in a printed job, set local.site-steps.min-passes to "
+              + passes);
+    }
+    return new ScheduleRules(name, minSteps, rareTokenPasses);
   }
 
   /** Returns a schedule with its defaults, as {@code schedule: balanced} does. */

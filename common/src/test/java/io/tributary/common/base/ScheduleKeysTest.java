@@ -12,6 +12,7 @@ import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.TransformerConfig;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -69,6 +70,15 @@ class ScheduleKeysTest {
   }
 
   @Test
+  void aKeyCanBeSetBelowTheSchedulesBareName() {
+    StatedJob edited =
+        stated("schedule: balanced")
+            .edited(List.of(), Map.of("schedule.passes", "4"), "--set", "a");
+
+    assertThat(edited.resolve(() -> 3).job()).isEqualTo(job("schedule: {passes: 4}"));
+  }
+
+  @Test
   void theRoundsDivideTheSameSteps() {
     for (int rounds : List.of(1, 4, 10, 20)) {
       JobSpec job = job("schedule: balanced, rounds: " + rounds);
@@ -119,6 +129,7 @@ class ScheduleKeysTest {
         "schedule: balanced, local: {epochs: 2}; set schedule.passes",
         "schedule: cosine; must be balanced or plain",
         "schedule: {passes: 0}; schedule.passes is 0",
+        "schedule: {pases: 3}; passes",
         "schedule: {name: plain, passes: 2}; schedule.passes"
       })
   void whatDoesNotGoWithTheScheduleIsRefusedByName(String keys, String advice) {

@@ -293,7 +293,7 @@ public final class BestRound {
             : job.local() != null && job.local().classWeights() != null
                 ? ". That loss ignores the class weights, so the job kept the last model."
                 : job.schedule() != null
-                    ? ". The job kept the last model, because generated answers usually still improve while the loss rises."
+                    ? ". The job kept the last model, which usually generates better answers."
                     : ". The job kept the last model; with `keep: best` it keeps the best.")
         + otherScorers().map(how -> "\n" + WARNING + how).orElse("");
   }

@@ -74,7 +74,7 @@ public record ServerFunctions(
               + ", which weighs the updates itself: leave one of them out");
       refuse(
           !List.of(AggregationRules.DEFAULT, AggregationRules.UNBOUNDED).contains(job.aggregation())
-              && !(stated.isCopy() && BalancedRounds.areIn(job)),
+              && !((stated.isCopy() || !stated.states("aggregation")) && BalancedRounds.areIn(job)),
           "the job states aggregation, and aggregate= would replace it: leave one of them out");
       named = named.withAggregation(new AggregationRules(new Custom(aggregate)));
     }

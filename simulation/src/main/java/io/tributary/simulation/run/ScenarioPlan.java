@@ -183,9 +183,13 @@ record ScenarioPlan(
 
   private Planned told(
       Plan.Outline plan, JobSpec before, @Nullable String asked, SitePolicy policy) {
-    plan.notes()
-        .forEach(
-            note -> (note.warns() ? warn : (Consumer<String>) listener::note).accept(note.text()));
+    // A simulation has the data, and counts for itself what a real site would not report.
+    List<PlanNote> notes =
+        plan.notes().stream()
+            .filter(note -> note.kind() != PlanNote.Kind.CONVERSATIONS_UNCOUNTED)
+            .toList();
+    notes.forEach(
+        note -> (note.warns() ? warn : (Consumer<String>) listener::note).accept(note.text()));
     plan.alternatives()
         .forEach(other -> listener.note(Plan.Alternative.advice(other.action(), other.keys())));
     JobSpec job = plan.job();
@@ -202,7 +206,7 @@ record ScenarioPlan(
                           job.masksUpdates() ? PrivacyRules.FEWEST_MEMBERS : 1,
                           Math.min(job.round().quorum(), before.round().quorum()))));
     }
-    return new Planned(job, new SiteTerms(asked, policy, declining, plan.notes()));
+    return new Planned(job, new SiteTerms(asked, policy, declining, notes));
   }
 
   /** A real job finds this out by secure aggregation, and then fails. */

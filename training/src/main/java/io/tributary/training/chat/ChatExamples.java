@@ -24,6 +24,8 @@ public final class ChatExamples implements RecordExamples {
   /** A context that cuts nothing. Such examples are only counted, and keep no tokens. */
   public static final int UNCUT = Integer.MAX_VALUE - 1;
 
+  private static final String RAISE_CONTEXT = "raise model.context-length";
+
   private final EncodedRecords records;
   private final int[] targetCounts;
   private final SortedMap<String, Integer> leftOut = new TreeMap<>();
@@ -37,6 +39,17 @@ public final class ChatExamples implements RecordExamples {
       IntFunction<List<Message>> conversations,
       ChatEncoder encoder,
       int contextLength) {
+    this(records, conversations, encoder, contextLength, false);
+  }
+
+  /** The same; {@code lacksMemory} says that the site has chosen less than the job's context. */
+  public ChatExamples(
+      EncodedRecords records,
+      IntFunction<List<Message>> conversations,
+      ChatEncoder encoder,
+      int contextLength,
+      boolean lacksMemory) {
+    String advice = lacksMemory ? "give this site the memory for longer ones" : RAISE_CONTEXT;
     this.records = records;
     this.contextLength = contextLength;
     this.hashes = new int[records.count()];
@@ -46,7 +59,10 @@ public final class ChatExamples implements RecordExamples {
       hashes[i] = parts.get(0)[0];
       targetCounts[i] = parts.get(0)[1];
       if (targetCounts[i] == 0) {
-        leftOut.merge(new String(parts.get(1), 0, parts.get(1).length), 1, Integer::sum);
+        leftOut.merge(
+            new String(parts.get(1), 0, parts.get(1).length).replace(RAISE_CONTEXT, advice),
+            1,
+            Integer::sum);
       } else if (sample.isEmpty()) {
         sample = encoder.shown(conversations.apply(i), contextLength);
       }
@@ -62,8 +78,7 @@ public final class ChatExamples implements RecordExamples {
       if (example.targetCount() == 0) {
         whyLeftOut =
             example.isCut()
-                ? "no answer begins within %d tokens: raise model.context-length"
-                    .formatted(contextLength)
+                ? "no answer begins within %d tokens: %s".formatted(contextLength, RAISE_CONTEXT)
                 : "there is no answer to learn";
       }
     } catch (IllegalArgumentException e) {

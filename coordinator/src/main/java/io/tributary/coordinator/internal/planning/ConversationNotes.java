@@ -22,6 +22,14 @@ public final class ConversationNotes {
     if (isPreview) { // a job that runs gets the true shares with the sites' first tasks
       notes.addAll(grouped(Kind.CONVERSATIONS_UNCOUNTED, sites, fit -> uncounted(job, fit)));
     }
+    List<String> silent =
+        sites.entrySet().stream()
+            .filter(site -> site.getValue().getWithheld())
+            .map(Map.Entry::getKey)
+            .toList();
+    if (isPreview && !silent.isEmpty()) {
+      notes.add(PlanNote.of(Kind.CONVERSATIONS_UNCOUNTED, silent, List.of(), null, null));
+    }
     if (sites.values().stream().anyMatch(ConversationFit::getThinks)) {
       notes.add(PlanNote.of(Kind.THINKS, List.of(), List.of(), null, null));
     }
@@ -63,7 +71,7 @@ public final class ConversationNotes {
     return Optional.of(
         String.format(
             Locale.ROOT,
-            "%d %% are cut off at %,d tokens (%s), and %d %% are left out. `tributary client data` at the site says why",
+            "%d %% are longer than %,d tokens (%s), and %d %% are left out. `tributary client data` at the site says more",
             fit.getCutPercent(),
             fit.getMaxTokens(),
             fit.getMaxTokens() < contextLength(job)

@@ -5,6 +5,7 @@ import io.tributary.common.base.Submission;
 import io.tributary.common.history.PlanNote;
 import io.tributary.common.history.PlanNote.Kind;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Objective;
 import io.tributary.common.wire.v1.ConversationFit;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -120,6 +121,13 @@ final class PlanNotes {
         .forEach(
             (site, answer) ->
                 Optional.ofNullable(answer.conversations()).ifPresent(fit -> fits.put(site, fit)));
+    if (job.protectsRecords()
+        && job.model().base() != null
+        && job.model().base().chatFormat() != null
+        && job.objective() == Objective.LANGUAGE_MODEL) {
+      ConversationFit withheld = ConversationFit.newBuilder().setWithheld(true).build();
+      answers.sites(Willingness::mayAccept).forEach(site -> fits.put(site, withheld));
+    }
     notes.addAll(ConversationNotes.of(job, fits, isPreview));
   }
 

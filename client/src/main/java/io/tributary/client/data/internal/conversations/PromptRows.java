@@ -146,6 +146,19 @@ public final class PromptRows {
   }
 
   private List<Message> messages(Map<String, JsonRows.Value> row) throws BadTextException {
+    ChatColumns preference =
+        ChatColumnNames.among(stated, row.keySet())
+            .filter(any -> source.text() == null)
+            .filter(
+                found ->
+                    ChatColumnNames.rejected(found, row.keySet()).isPresent()
+                        && ChatColumnNames.lacksPrompt(found))
+            .orElse(null);
+    if (preference != null) {
+      shapes.add(Shape.CONVERSATIONS);
+      read.addAll(ChatColumnNames.names(preference));
+      return withoutLastAnswer(ConversationRow.messages(row, preference, new RowRemarks()));
+    }
     Map<String, JsonRows.Value> unanswered = new LinkedHashMap<>(row);
     String answer =
         Objects.requireNonNullElse(stated.completion(), ChatColumnNames.COMPLETIONS.get(0));
@@ -159,7 +172,10 @@ public final class PromptRows {
     }
     shapes.add(Shape.CONVERSATIONS);
     ChatColumnNames.names(columns).stream().filter(name -> !name.equals(answer)).forEach(read::add);
-    List<Message> messages = ConversationRow.messages(unanswered, columns, new RowRemarks());
+    return withoutLastAnswer(ConversationRow.messages(unanswered, columns, new RowRemarks()));
+  }
+
+  private static List<Message> withoutLastAnswer(List<Message> messages) {
     int last = messages.size() - 1;
     return last >= 0 && messages.get(last).role() == Role.ASSISTANT
         ? messages.subList(0, last)

@@ -102,7 +102,7 @@ public final class DataProblems {
         ? List.of()
         : List.of(
             warning(
-                "%d %s are of no use to this job, and teach nothing: check that their labels and values are spelt as in the job. The first, counted from 1 (a damaged row may count last): %s"
+                "%d %s are of no use to this job, and teach nothing: check that their labels and values are spelt as in the job, and that they are not too long. The first, counted from 1 (a damaged row may count last): %s"
                     .formatted(places.size(), unit, places.stream().limit(MAX_NAMED).toList())));
   }
 

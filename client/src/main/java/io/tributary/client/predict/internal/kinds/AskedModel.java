@@ -30,9 +30,23 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
-/** The model that a user names: one of ours, or a Hugging Face model with its trained head. */
-public record AskedModel(Path path, ModelDescription description, Supplier<float[]> weights) {
+/**
+ * The model that a user names: one of ours, or a Hugging Face model with its trained head.
+ *
+ * @param think whether a reasoning model writes a think block; null for as it was trained
+ */
+public record AskedModel(
+    Path path, ModelDescription description, Supplier<float[]> weights, @Nullable Boolean think) {
+  public AskedModel(Path path, ModelDescription description, Supplier<float[]> weights) {
+    this(path, description, weights, null);
+  }
+
+  public AskedModel thinking(@Nullable Boolean chosen) {
+    return new AskedModel(path, description, weights, chosen);
+  }
+
   public static AskedModel at(Path path) {
     if (!isHuggingFace(path)) {
       ModelDirectory named = new ModelDirectory(path);
@@ -128,9 +142,9 @@ public record AskedModel(Path path, ModelDescription description, Supplier<float
     return history().flatMap(ModelHistory::threshold);
   }
 
-  /** Whether it was trained to write a think block before its answer. */
+  /** Whether it writes a think block before its answer. */
   public boolean thinks() {
-    return history().filter(ModelHistory::thinks).isPresent();
+    return think != null ? think : history().filter(ModelHistory::thinks).isPresent();
   }
 
   public Optional<ModelHistory> history() {

@@ -12,6 +12,7 @@ import io.tributary.client.data.SiteData;
 import io.tributary.client.data.TextDataset;
 import io.tributary.client.data.TextDatasets;
 import io.tributary.common.config.Kinds;
+import io.tributary.training.chat.Message;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -91,6 +92,13 @@ a.jsonl | {'input': {'messages': [{'role': 'user', 'content': 'Q'}], 'tools': []
     DataSource source = file(name, content);
 
     assertThat(shown(source)).isEqualTo(expected);
+    new PromptRows(source, warning -> {})
+        .forEach(
+            row ->
+                assertThat(row.messages())
+                    .last()
+                    .extracting(Message::role)
+                    .isEqualTo(Message.Role.USER));
     assertThat(DataReader.read(source, DataLimits.standard()).problems())
         .anySatisfy(warning -> assertThat(warning.message()).contains("are not used"));
   }

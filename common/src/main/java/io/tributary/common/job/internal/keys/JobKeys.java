@@ -103,6 +103,9 @@ public final class JobKeys {
           JsonNode value =
               YamlTree.read(
                   yaml.getBytes(StandardCharsets.UTF_8), option + " " + key, JobSpec.class, path);
+          if (key.startsWith("schedule.")) {
+            expandSchedule(keys);
+          }
           ObjectNode group = keys;
           for (String name : List.of(path).subList(0, path.length - 1)) {
             if (group.hasNonNull(name) && !group.get(name).isObject()) {
@@ -113,6 +116,14 @@ public final class JobKeys {
           }
           group.set(path[path.length - 1], value);
         });
+  }
+
+  /** {@code schedule: balanced} is short for a group with that name. */
+  private static void expandSchedule(ObjectNode keys) {
+    JsonNode name = keys.path("schedule");
+    if (name.isTextual()) {
+      keys.putObject("schedule").set("name", name);
+    }
   }
 
   private static String[] path(String option, String key) {
