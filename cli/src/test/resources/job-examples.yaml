@@ -357,6 +357,22 @@ round.start-wait-millis:
   round: {cohort: 2, start-wait-millis: 86400000}
 rounds:
   rounds: 20
+schedule.min-steps:
+  model: {from: gpt2}
+  local: {batch-size: 2}
+  schedule: {min-steps: 200}
+schedule.name:
+  model: {from: gpt2}
+  local: {batch-size: 2}
+  schedule: {name: balanced}
+schedule.passes:
+  model: {from: gpt2}
+  local: {batch-size: 2}
+  schedule: {passes: 3}
+schedule.rare-token-passes:
+  model: {from: gpt2}
+  local: {batch-size: 2}
+  schedule: {rare-token-passes: 20}
 seed:
   seed: 42
 server.beta1:

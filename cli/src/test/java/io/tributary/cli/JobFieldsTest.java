@@ -125,6 +125,7 @@ class JobFieldsTest {
     assertThat(keys).hasSizeGreaterThan(80).contains("model.position.max-distance", "seed");
     collectKeysOfFineTuning(keys);
     keys.add(DefaultsVersion.KEY);
+    keys.add("schedule.passes"); // it is gone once model.from is resolved
     assertThat(keys).contains("model.from", "data.entities", "data.pairs", "data.window.width");
     String pages = page() + Files.readString(DOCUMENT.resolveSibling("algorithms.md"));
     assertThat(rows(pages).keySet()).containsExactlyInAnyOrderElementsOf(keys);
@@ -301,7 +302,7 @@ class JobFieldsTest {
               null);
       base = Kinds.with(base, "vision", vision);
     }
-    var model = TransformerConfig.preset("gpt-tiny").edit().contextLength(1024).base(base);
+    var model = TransformerConfig.preset("gpt-tiny").edit().contextLength(4096).base(base);
     if (job.classes() != null) {
       HeadRules.Kind head = job.head() == null ? HeadRules.Kind.CLASSIFICATION : job.head();
       model = model.stack(Stack.ENCODER).head(HeadRules.ofFamily(head, job.classes().size()));
