@@ -173,7 +173,7 @@ public final class LiveLine {
     } else if (isTimeToLog(nanos) && !TimeLeft.without(text).equals(news)) {
       plainNanos = nanos;
       news = TimeLeft.without(text);
-      err.println(OneLine.of(text, Integer.MAX_VALUE));
+      log(current, OneLine.of(text, Integer.MAX_VALUE));
     }
   }
 
@@ -181,6 +181,12 @@ public final class LiveLine {
     long quarter = TimeUnit.NANOSECONDS.toMillis(nanos - begunNanos) / 4;
     return TimeUnit.NANOSECONDS.toMillis(nanos - plainNanos)
         >= Math.min(RAREST_PLAIN_MILLIS, Math.max(PLAIN_MILLIS, quarter));
+  }
+
+  private synchronized void log(Supplier<Activity> said, String line) {
+    if (activity == said) { // or it would land in a result that has begun meanwhile
+      err.println(line);
+    }
   }
 
   private synchronized void draw(Supplier<Activity> said, String line) {

@@ -53,6 +53,21 @@ class LiveLineTest {
     return rows.stream().map(StringBuilder::toString).toList();
   }
 
+  @Test
+  void aLogGetsNoLineAfterTheResultsHaveBegun() {
+    LiveLine line = new LiveLine(out, out, false, () -> nanos);
+    line.say(
+        () -> {
+          line.end();
+          return Activity.working("running generate");
+        });
+    sleep(11_000);
+
+    line.tick();
+
+    assertThat(taken()).isEmpty();
+  }
+
   private static JobStatus training(JobStatus.Waiting waiting, JobStatus.Site... sites) {
     return new JobStatus(
         "job",
