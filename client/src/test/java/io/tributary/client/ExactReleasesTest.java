@@ -127,6 +127,21 @@ final class ExactReleasesTest extends AskedSite {
     }
   }
 
+  @ParameterizedTest
+  @EnumSource(names = {"ANALYSIS", "TREES", "SOLVED"})
+  void manyNewRowsOfAnotherClassHideNoWithdrawal(Kind kind) throws Exception {
+    Path file = table("t.csv", 200, 1);
+    List<String> lines = new ArrayList<>(Files.readAllLines(file));
+    start(STRICT + "data: t.csv");
+    release(kind.job("first"));
+    lines.removeAll(lines.stream().filter(line -> line.endsWith(",b")).limit(3).toList());
+    IntStream.range(0, 60).forEach(i -> lines.add(i / 7.0 + ",a"));
+    Files.write(file, lines);
+
+    assertThat(ask(kind.job("next"))).contains(REFUSED);
+    assertThat(review(kind.job("next"))).contains("rows with kind = b differ", "only noise does");
+  }
+
   @Test
   void otherSeedsAnotherOrderAndAFewRowsWithoutALabelAreNoChange() throws Exception {
     Path file = table("t.csv", 60, 1);

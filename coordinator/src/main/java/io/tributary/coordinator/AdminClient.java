@@ -199,6 +199,12 @@ public final class AdminClient implements JobReader {
         }
         return answer;
       } catch (UserErrorException e) {
+        if (OlderTables.needVersion4(sent)
+            && e.getMessage().matches("(?s).*(unknown key |patient-ids|data is stated).*")) {
+          Submission older = OlderTables.inVersion3(submission).orElseThrow(() -> e);
+          warnOfEarlierDefaults(submission, older.job());
+          return offer(path, older);
+        }
         if (OlderTables.hasLink(sent)
             && e.getMessage().matches("(?s).*(unknown key |local\\.head).*")) {
           Submission older = OlderTables.withoutLink(submission).orElseThrow(() -> e);

@@ -42,6 +42,12 @@ public final class PrivateSteps {
   /** Units of a noisy sum of losses in one nat. */
   public static final double LOSS_UNITS = 1 << 10;
 
+  /**
+   * The score then takes a fifth of its cost. The pairs have half its noise, and take the rest. It
+   * is a little over √5, because both pairs are rounded.
+   */
+  public static final double NOISE_BESIDE_PAIRS = 2.24;
+
   private static final double KAPPA_OF_ANSWERS = 1;
   private static final double KAPPA_OF_LANGUAGE = 0.01;
 
@@ -208,7 +214,8 @@ public final class PrivateSteps {
 
   /**
    * The same, followed by the sum of their {@link PrivateScore}s in those units. Without noise for
-   * it, that is 0.
+   * it, that is 0. For a rare class, the two {@link RankedPairs} follow, and share the score's
+   * cost.
    */
   public long[] evaluate(double sigma, double scoreSigma, LongConsumer progress) {
     PrivateScore score = PrivateScore.of(job);
@@ -247,12 +254,33 @@ public final class PrivateSteps {
     }
     checkpoint.delete();
     model.trial(false);
+    long loss = sum.get() + outer.gaussian(lossSpread(job, sigma));
+    if (scoreSigma == 0 || !model.ranks()) {
+      return new long[] {loss, scoreSigma > 0 ? withNoise(scores.get(), scoreSigma) : 0};
+    }
+    RankedPairs pairs = RankedPairs.of(records, this::ranked);
+    double ofScore = scoreSigma * NOISE_BESIDE_PAIRS;
     return new long[] {
-      sum.get() + outer.gaussian(lossSpread(job, sigma)),
-      scoreSigma > 0
-          ? scores.get() + outer.gaussian((long) Math.ceil(scoreSigma * (LOSS_UNITS + 1)))
-          : 0
+      loss,
+      withNoise(scores.get(), ofScore),
+      withNoise((long) Math.rint(LOSS_UNITS * pairs.right()), ofScore / 2),
+      withNoise((long) Math.rint(LOSS_UNITS * pairs.wrong()), ofScore / 2)
     };
+  }
+
+  private RankedPairs.Row ranked(int row) {
+    double loss = Double.NaN;
+    try {
+      loss = model.loss(row, inner.at(0));
+    } catch (RuntimeException e) {
+      failures.accept(row, e);
+    }
+    return new RankedPairs.Row(
+        Double.isFinite(loss) ? model.lastProbability() : Double.NaN, model.lastIsPositive());
+  }
+
+  private long withNoise(long units, double sigma) {
+    return units + outer.gaussian((long) Math.ceil(sigma * (LOSS_UNITS + 1)));
   }
 
   /** The parameter of an evaluation's discrete Gaussian. */

@@ -56,6 +56,21 @@ public interface RecordModel {
     return Double.NaN;
   }
 
+  /** The probability of the second of two classes in that row, if the model {@link #ranks}. */
+  default double lastProbability() {
+    return Double.NaN;
+  }
+
+  /** Whether that row has the second class. */
+  default boolean lastIsPositive() {
+    return false;
+  }
+
+  /** Whether one of two classes is so rare that accuracy says little. It reads no record. */
+  default boolean ranks() {
+    return false;
+  }
+
   /** What a noisy head reads of a row. */
   default HeadRecord headInputs(int row) {
     throw new UnsupportedOperationException("this model has no head to solve");

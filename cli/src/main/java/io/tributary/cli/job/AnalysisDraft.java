@@ -105,9 +105,11 @@ final class AnalysisDraft {
                             Objects.toString(label, "") + " " + asked.method, "analysis")),
                 asked.method,
                 String.join("\n  ", lines));
-    String job =
-        new DraftSites(table, asked.method, siteColumn, sites)
-            .complete(asked.method == Method.TREES ? DraftTrees.complete(head, nonNegative) : head);
+    if (asked.method == Method.TREES) {
+      head = DraftTrees.complete(head, nonNegative);
+      head += columns.repeatsPersons() ? "data:\n  " + JobDraft.PATIENT_IDS + "\n" : "";
+    }
+    String job = new DraftSites(table, asked.method, siteColumn, sites).complete(head);
     JobSpec unusedValid = JobSpec.fromYaml(job);
     return job;
   }

@@ -100,6 +100,10 @@ final class DraftColumns {
         <= 1;
   }
 
+  boolean repeatsPersons() {
+    return persons.repeatIn(table);
+  }
+
   /** Without a last one of sums. */
   int rows() {
     return rows;

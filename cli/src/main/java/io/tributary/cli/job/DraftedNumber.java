@@ -151,14 +151,13 @@ final class DraftedNumber {
    * Returns a label's scaling and link. Noise and learning rates are made for a deviation of 1,
    * which the extremes of a skewed label would not give.
    */
-  String label() {
+  String label(Optional<Label.Link> link) {
     double low = quantile(0.005);
     double high = quantile(0.995);
     double[] bulk = DoubleStream.of(sorted).map(x -> Math.max(low, Math.min(high, x))).toArray();
     double mean = DoubleStream.of(bulk).average().orElseThrow();
     double deviation =
         Math.sqrt(DoubleStream.of(bulk).map(x -> (x - mean) * (x - mean)).average().orElseThrow());
-    Optional<Label.Link> link = link();
     // A logarithm needs a mean that is not rounded to 0.
     double size = link.equals(Optional.of(Label.Link.LOG)) ? Math.min(mean, deviation) : deviation;
     String scaling =

@@ -8,6 +8,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Objective;
 import io.tributary.common.job.Statistics;
 import java.text.Normalizer;
 import java.util.Collection;
@@ -35,6 +36,9 @@ public final class JobDraft {
   static final String FOR_EFFECTS =
       "This job trains a predictor. For exact coefficients, odds ratios and confidence intervals, use `job new --analysis logistic` (or linear, poisson, cox).";
 
+  static final String PATIENT_IDS =
+      "patient-ids: true  # a person's rows stay on one side of the validation split";
+
   static final String WARNING = "# WARNING: ";
   static final String EACH_SITE = "# each site must set ";
 
@@ -57,26 +61,26 @@ public final class JobDraft {
    */
   public static String of(
       Table table, String labelName, String name, Integer sites, Consumer<DataProblem> warnings) {
-    return of(table, table.source().person(), labelName, name, sites, warnings);
+    return of(table, table.source().person(), labelName, null, name, sites, warnings);
   }
 
   static String of(
       Table table,
       String person,
       String labelName,
+      Objective objective,
       String name,
       Integer sites,
       Consumer<DataProblem> warnings) {
-    TableDraft found = new TableDraft(table, person, labelName, warnings);
+    TableDraft found = new TableDraft(table, person, labelName, objective, warnings);
     ColumnProfile label = found.label();
     return draft(
         name != null ? name : nameOf(label.name(), "table"),
         found.features(),
         label.name(),
-        found.predictsNumber()
-            ? new DraftedNumber(label).range() + new DraftedNumber(label).label()
-            : null,
+        found.predictsNumber() ? found.scaling() : null,
         ClassOrder.of(label.values(), label.spellings()),
+        found.repeatsPersons(),
         sites);
   }
 
@@ -113,6 +117,7 @@ public final class JobDraft {
         ClassOrder.of(
             Objects.requireNonNullElse(asked.get(labelAt).values(), List.of()),
             found.columns().get(labelAt).cells()),
+        false,
         sites);
   }
 
@@ -163,6 +168,7 @@ public final class JobDraft {
       String label,
       String scaling,
       ClassOrder order,
+      boolean repeatsPersons,
       Integer sites) {
     boolean number = scaling != null;
     String job =
@@ -177,7 +183,7 @@ public final class JobDraft {
           # its row is left out. unseen: what any other value of a category becomes.
           features:
             %s
-          label: {name: %s, %s
+          label: {name: %s, %s%s
         model: {preset: %s}  # or mlp
         %s"""
             .formatted(
@@ -188,6 +194,7 @@ public final class JobDraft {
                 number
                     ? scaling + "}"
                     : ("classes: " + words(order.classes()) + "}\n  " + order.remark()).strip(),
+                repeatsPersons ? "\n  " + PATIENT_IDS : "",
                 number ? "linear-regression" : "logistic-regression",
                 sites == null ? "" : "round: {cohort: " + sites + "}  # how many sites\n");
     JobSpec unusedValid = JobSpec.fromYaml(job);

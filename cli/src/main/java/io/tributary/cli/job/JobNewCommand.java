@@ -114,7 +114,7 @@ final class JobNewCommand extends Verb {
       names = "--objective",
       paramLabel = "NAME",
       description =
-          "For texts and images: classification, token-classification, multi-label, regression or language-model. Default: by the labels.")
+          "classification or regression; for texts and images also token-classification, multi-label or language-model. Default: by the labels.")
   private Objective objective;
 
   @Option(
@@ -153,11 +153,12 @@ final class JobNewCommand extends Verb {
     Usage.require(
         (from == null) != (statistics == null),
         "state either --from FILE or --from-statistics JOB");
-    boolean asksForTexts = textColumns != null || model != null || objective != null || pairs;
+    boolean asksForTexts =
+        textColumns != null || model != null || pairs || (objective != null && !isOfTable());
     analysis.check();
     if (analysis.method != null) {
       Usage.require(
-          from != null && !asksForTexts,
+          from != null && !asksForTexts && objective == null,
           "--analysis drafts from a table: state --from FILE, without the options for texts");
       return write(
           new AnalysisDraft(tables.read(from), person(), analysis, this::warn)
@@ -208,7 +209,7 @@ final class JobNewCommand extends Verb {
     String job;
     Table table = from == null ? null : tables.read(from);
     if (table != null) {
-      job = JobDraft.of(table, person(), label, name, sites, this::warn);
+      job = JobDraft.of(table, person(), label, objective, name, sites, this::warn);
     } else {
       JobReader jobs =
           remote.isAsked(tables.config)
@@ -247,6 +248,16 @@ final class JobNewCommand extends Verb {
       NextSteps.offerTrees(Screen.wrapping(out()), commandLine().getParseResult(), out);
     }
     return exitCode;
+  }
+
+  /** Whether --objective says only what the label of a table is. */
+  private boolean isOfTable() {
+    return (objective == Objective.CLASSIFICATION || objective == Objective.REGRESSION)
+        && from != null
+        && label != null
+        && DataFormat.at(from) != DataFormat.IMAGES
+        && (tables.stated().excludesTexts()
+            || new TextCorpus(tables.texts(from, null, label)).hasNoTextColumn());
   }
 
   private String person() {

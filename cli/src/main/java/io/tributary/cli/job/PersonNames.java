@@ -11,8 +11,6 @@ final class PersonNames {
       "(patient|doctor|dr|physician|surgeon|nurse|clinician|consultant|attending|therapist|midwife|gp|arzt|mother|father|kin)";
   private static final String LOOSE_ROLE =
       "(pt|pat|person|subject|participant|customer|client|member|user|employee|student|teacher|owner|author|manager|contact|provider|host|guest|player|driver|agent|officer|applicant|borrower|by)";
-  private static final Pattern OWN_NAME =
-      Pattern.compile("(full|patient|patienten|pat|pt|customer)? ?name");
   private static final Pattern NAME =
       Pattern.compile(
           "(.* )?(first|last|full|sur|fore|given|family|middle|maiden|nick|vor|nach|familien|patienten|%1$s|%2$s)( s)? ?names?|name of (the )?(%1$s|%2$s)|(.* )?name (first|last|given|family)|(.* )?[fl] ?name|initials|pr[eé]nom|apellidos?|cognome"
@@ -37,12 +35,6 @@ final class PersonNames {
   private static final int MIN_KNOWN_NAMES = 3;
 
   private PersonNames() {}
-
-  /** Whether a column of this name may say whose row it is. */
-  static boolean mayIdentifyRows(String header) {
-    String name = UnfitColumns.words(header);
-    return RepeatedIds.PERSON.matcher(name).matches() || OWN_NAME.matcher(name).matches();
-  }
 
   static boolean areIn(ColumnProfile column) {
     if (column.isNumber()) {

@@ -7,7 +7,6 @@ import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.cells.Words;
 import io.tributary.common.random.CounterRandom;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -17,6 +16,7 @@ import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -39,13 +39,19 @@ final class Persons {
     ofRows =
         statedColumn >= 0
             ? read(table, statedColumn)
-            : IntStream.range(0, table.names().size())
-                .filter(column -> PersonNames.mayIdentifyRows(table.names().get(column)))
-                .mapToObj(column -> read(table, column))
-                .filter(ids -> count(ids) >= MIN_SHARING) // "patient" may also say yes or no
-                .min(Comparator.comparingInt(Persons::count))
-                .orElseGet(() -> IntStream.range(0, table.rows()).toArray());
+            : numbered(IntStream.range(0, table.rows()).mapToLong(table::patient));
     count = count(ofRows);
+  }
+
+  private static int[] numbered(LongStream persons) {
+    Map<Long, Integer> numbers = new HashMap<>();
+    return persons.mapToInt(id -> numbers.computeIfAbsent(id, any -> numbers.size())).toArray();
+  }
+
+  /** Whether a person has more than one row by an id. A name may also be that of a thing. */
+  boolean repeatIn(Table table) {
+    return count < ofRows.length
+        && (statedColumn >= 0 || !RepeatedIds.warnings(table, "").isEmpty());
   }
 
   private static int count(int[] ids) {

@@ -4,21 +4,17 @@ import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.Rows;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.cells.Words;
+import io.tributary.client.data.internal.tables.PatientIds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.random.CounterRandom;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /** Finds a column that seems to identify patients, and has one of them twice. */
 public final class RepeatedIds {
-  static final Pattern PERSON =
-      Pattern.compile(
-          "(.* )?((pat|pt|patient|patienten|subj|usubj|subject|participant|person|customer|client|member|user|nhs) ?(id|no|nr|nbr|num|number|nummer|code|key|identifier|#)|mrn|ssn)|[pe]?id|record id|patient|subject|participant|person");
-
   private RepeatedIds() {}
 
   /** The warnings about the table of an analysis. */
@@ -40,7 +36,7 @@ public final class RepeatedIds {
     return IntStream.range(0, names.size())
         .filter(
             c ->
-                PERSON.matcher(UnfitColumns.words(names.get(c))).matches()
+                PatientIds.ID.matcher(UnfitColumns.words(names.get(c))).matches()
                     && repeats(table, c, site))
         .mapToObj(
             c ->

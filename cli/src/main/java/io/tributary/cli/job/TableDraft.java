@@ -5,23 +5,32 @@ import io.tributary.client.data.Table;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
+import io.tributary.common.job.Objective;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.Label;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.DoubleStream;
+import java.util.stream.IntStream;
 
 /**
  * Chooses the label's kind and the features of a table, with a comment on each column that is left
  * out or needs a look.
  */
 final class TableDraft {
-  /** A label of so few whole numbers is taken for classes. */
+  /** A label of so few whole numbers is taken for classes, unless it ends as a count does. */
   private static final int MAX_CODES = 10;
+
+  /** So many rows may have a count's largest value in a small table, or a fiftieth of all. */
+  private static final int FEW_ROWS = 5;
 
   /** Of a job's bytes; the rest is for its other keys, and for the description of its model. */
   private static final int FEATURE_BYTES = ConfigReader.MAX_CONFIG_BYTES - (16 << 10);
@@ -32,14 +41,22 @@ final class TableDraft {
   private final Table table;
   private final DraftColumns columns;
   private final ColumnProfile label;
+  private final boolean logTails;
+  private final Objective objective; // null unless it is stated
 
   /**
    * Looks at the label.
    *
    * @throws UserErrorException if it makes no job
    */
-  TableDraft(Table table, String person, String labelName, Consumer<DataProblem> warnings) {
+  TableDraft(
+      Table table,
+      String person,
+      String labelName,
+      Objective objective,
+      Consumer<DataProblem> warnings) {
     this.table = table;
+    this.objective = objective;
     columns = new DraftColumns(table, person, warnings);
     label = columns.named(labelName, "--label");
     if (!Feature.isWord(label.name())) {
@@ -47,11 +64,17 @@ final class TableDraft {
           "has a label whose name is not 1 to %s printable characters: rename the column"
               .formatted(Feature.MAX_CHARACTERS));
     }
+    if (predictsNumber() && !label.isNumber()) {
+      throw columns.refused(
+          "has no varying numbers in %s, but --objective is regression: name another --label"
+              .formatted(label.name()));
+    }
     if (!predictsNumber() && (label.values().size() < 2 || !label.isCategory(Feature.MAX_VALUES))) {
       throw columns.refused(
           "has %s different values in %s, but a label is a number or has 2 to %s classes, with five rows a class on average: name another --label"
               .formatted(label.values().size(), label.name(), Feature.MAX_VALUES));
     }
+    logTails = predictsNumber() && link().equals(Optional.of(Label.Link.LOG));
   }
 
   ColumnProfile label() {
@@ -59,9 +82,52 @@ final class TableDraft {
   }
 
   boolean predictsNumber() {
-    return label.isNumber()
-        && (label.distinctNumbers() > MAX_CODES || !label.isWhole())
-        && (label.holdsAmounts() || !label.isCategory(Feature.MAX_VALUES));
+    return objective != null
+        ? objective == Objective.REGRESSION
+        : label.isNumber()
+            && (label.distinctNumbers() > MAX_CODES || !label.isWhole() || isSmallCount())
+            && (label.holdsAmounts() || !label.isCategory(Feature.MAX_VALUES));
+  }
+
+  /**
+   * Whether a few whole numbers grow rarer towards the largest, until hardly a row has it. Other
+   * sites are then likely to have larger ones, for which a classifier would have no class.
+   */
+  private boolean isSmallCount() {
+    if (label.distinctNumbers() > MAX_CODES || label.distinctNumbers() < 3 || !label.isWhole()) {
+      return false;
+    }
+    List<Long> rows =
+        List.copyOf(
+            label
+                .numbers()
+                .boxed()
+                .collect(
+                    Collectors.groupingBy(number -> number, TreeMap::new, Collectors.counting()))
+                .values());
+    long most = Collections.max(rows);
+    long top = rows.get(rows.size() - 1);
+    return label.amounts().getMin() >= 0
+        && label.amounts().getMax() - label.amounts().getMin() < 2 * rows.size()
+        && 4 * top < most
+        && top <= Math.max(FEW_ROWS, columns.rows() / 50)
+        && IntStream.range(rows.indexOf(most) + 1, rows.size())
+            .allMatch(i -> rows.get(i) <= Math.max(FEW_ROWS, rows.get(i - 1)));
+  }
+
+  /** Returns the keys of a label that is a number. */
+  String scaling() {
+    DraftedNumber number = new DraftedNumber(label);
+    return number.range() + number.label(link());
+  }
+
+  /** A small count looks symmetric once the numbers of its few highest persons are hidden. */
+  private Optional<Label.Link> link() {
+    return new DraftedNumber(label).link().map(kind -> isSmallCount() ? Label.Link.LOG : kind);
+  }
+
+  boolean repeatsPersons() {
+    return columns.repeatsPersons();
   }
 
   /** The lines of {@code data.features}, as many as a job has room for. */
@@ -97,13 +163,19 @@ final class TableDraft {
     }
     RepeatedIds.warnings(
             table,
-            "Validation scores may then be too good, and under DP-SGD each site must state data.person")
+            "The job keeps a patient's rows together, but under differential privacy each site must state data.person")
         .forEach(warning -> lines.add(JobDraft.WARNING + warning));
     columns.missingCodes(label).ifPresent(lines::add);
     if (!predictsNumber()) {
       columns.tellRare(label, label.rare(label.values()), JobDraft.RARE_CLASSES);
     } else {
-      new DraftedNumber(label).link().map(this::explained).ifPresent(lines::add);
+      if (objective == null && isSmallCount()) {
+        lines.add(
+            JobDraft.ASSUMED
+                + label.name()
+                + " is a count, so the model predicts a number; --objective classification makes classes of it");
+      }
+      link().map(this::explained).ifPresent(lines::add);
     }
     return lines;
   }
@@ -146,7 +218,7 @@ final class TableDraft {
           column.name()
               + " varies in only a few persons, so its knots are made up: state some that fit all sites");
     }
-    return ", " + drafted.feature(table.names().size()) + "}";
+    return ", " + drafted.feature(table.names().size()) + (logTails ? ", tails: log}" : "}");
   }
 
   /** Other sites will have values that this table lacks, and missing ones where it has none. */

@@ -1,8 +1,8 @@
 package io.tributary.cli.job;
 
 import io.tributary.client.data.TableExamples;
+import io.tributary.client.data.internal.tables.PatientIds;
 import java.util.DoubleSummaryStatistics;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -45,7 +45,6 @@ final class UnfitColumns {
   private static final Pattern WITH_UNIT =
       Pattern.compile("\\p{Sc} ?-?\\d[\\d.,]*|-?\\d[\\d.,]*\\h?[%°\\p{Sc}\\p{L}][\\p{L}/]{0,6}");
   private static final Pattern ZERO_PADDED = Pattern.compile("0\\d{3,}");
-  private static final Pattern CAMEL_HUMP = Pattern.compile("(?<=\\p{Ll})(?=\\p{Lu})|(?=#)");
   private static final int SENTENCE_WORDS = 8;
 
   /** Near the smallest float, which is 1e-38, differences lose their digits. */
@@ -102,7 +101,7 @@ final class UnfitColumns {
 
   /** However often each of them recurs. A column "patient" may also say yes or no. */
   private static boolean namesPeople(ColumnProfile column, String name) {
-    return RepeatedIds.PERSON.matcher(name).matches()
+    return PatientIds.ID.matcher(name).matches()
         && column.values().size() > 2
         && column.mostly(value -> value.chars().anyMatch(Character::isDigit));
   }
@@ -161,11 +160,6 @@ final class UnfitColumns {
 
   /** A column's name as words in lower case. */
   static String words(String name) {
-    return CAMEL_HUMP
-        .matcher(name)
-        .replaceAll(" ")
-        .toLowerCase(Locale.ROOT)
-        .replaceAll("[^\\p{L}\\p{N}#]+", " ")
-        .strip();
+    return PatientIds.words(name);
   }
 }

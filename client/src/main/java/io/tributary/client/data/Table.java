@@ -16,6 +16,7 @@ import io.tributary.client.data.internal.tables.CellStore;
 import io.tributary.client.data.internal.tables.ColumnCells;
 import io.tributary.client.data.internal.tables.ColumnEntries;
 import io.tributary.client.data.internal.tables.NumberStyles;
+import io.tributary.client.data.internal.tables.PatientIds;
 import io.tributary.client.data.internal.tables.TableFiles;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.Kinds;
@@ -136,6 +137,7 @@ public final class Table {
   private long rowsNotKept;
   private int personColumn = -1;
   private long[] personOfRow = {};
+  private PatientIds patients = new PatientIds(List.of());
   private boolean exact; // then the remainder of each number follows the line
   private Table exactCopy; // guarded by this
 
@@ -439,6 +441,8 @@ public final class Table {
   private Rows.Sink<String[]> begin(List<String> names) throws IOException {
     if (source.person() != null) {
       personColumn = Rows.column(names, source.person(), "data.person");
+    } else {
+      patients = new PatientIds(names);
     }
     if ((long) names.size() * BYTES_A_COLUMN > MemoryBounds.room(limits)) {
       throw new BadTextException(
@@ -499,6 +503,7 @@ public final class Table {
     }
     row[cells.length] = (int) line;
     store.add(row);
+    patients.add(cells);
     if (personColumn >= 0) {
       if (rows == personOfRow.length) {
         personOfRow = Arrays.copyOf(personOfRow, rows + rows / 2 + 1);
@@ -648,6 +653,11 @@ public final class Table {
    */
   public long person(int row) {
     return personColumn < 0 ? row + 1L : personOfRow[row];
+  }
+
+  /** The same, but without that key it goes by a column with a name such as {@code patient_id}. */
+  public long patient(int row) {
+    return personColumn < 0 ? patients.of(row) : personOfRow[row];
   }
 
   /** The file that a row stands in. */

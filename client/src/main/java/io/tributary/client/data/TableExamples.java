@@ -1,5 +1,6 @@
 package io.tributary.client.data;
 
+import io.tributary.client.data.internal.tables.PatientIds;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.Feature;
@@ -94,6 +95,12 @@ public final class TableExamples {
     if (strata.isEmpty() || held.cardinality() < lowest.size()) {
       lowest.values().forEach(held::set); // the report on a single row would be that row's label
     }
+    if (job.data().patientIds() != null && stated.image() == null && !held.isEmpty()) {
+      held.clear();
+      held.or(
+          PatientIds.heldOut(
+              IntStream.of(usable).mapToLong(table::patient).toArray(), job, LEAST_ROWS));
+    }
     for (int i = 0; dictated != null && i < usable.length; i++) {
       held.set(i, dictated.get(usable[i]));
     }
@@ -164,6 +171,11 @@ public final class TableExamples {
   /** What a model is evaluated on. */
   public ScaledRows heldOut() {
     return reading.scaled(heldOut, config.features());
+  }
+
+  /** Returns the job's columns whose missing or unknown values cost the rows of many persons. */
+  public List<String> droppingColumns() {
+    return reading.droppingColumns();
   }
 
   /** How the job reads the table. */

@@ -205,6 +205,17 @@ public final class TableReading {
     convert(table.cells(row), into);
   }
 
+  /** Returns one of those values for each of some rows. The label follows the features. */
+  public double[] column(int[] rows, int place) {
+    return IntStream.of(rows)
+        .mapToDouble(
+            row -> {
+              float value = fields[place].value(table.cellAt(row, fields[place].column()));
+              return Float.isNaN(value) ? fields[place].gap() : value;
+            })
+        .toArray();
+  }
+
   /** Some understood rows of an exact table, by column; NaN for a missing value. */
   List<double[]> exactColumns(int[] rows) {
     double[][] columns = new double[fields.length][rows.length];
@@ -443,6 +454,13 @@ public final class TableReading {
         && fields[fields.length - 1].feature().categorical()
         && missingColumns().isEmpty()
         && check().unknownValues().keySet().equals(Set.of(jobNames.get(fields.length - 1)));
+  }
+
+  List<String> droppingColumns() {
+    return Stream.of(findings)
+        .filter(ColumnFindings::dropsMany)
+        .map(found -> found.feature().name())
+        .toList();
   }
 
   /** The job's names of the columns that the table lacks. */

@@ -95,6 +95,20 @@ public final class TextCorpus {
     return stated.label() == null && DataFormat.at(root) == DataFormat.FOLDERS;
   }
 
+  /** Whether it has columns, and none that is read as a text by its name. */
+  public boolean hasNoTextColumn() {
+    return stated.text() == null
+        && !isPlainlyTexts()
+        && !looksLikePairs()
+        && files.stream()
+            .filter(file -> FileFormats.hasRows(format(file)))
+            .limit(1)
+            .anyMatch(
+                file ->
+                    TextColumns.of(file, format(file), stated).names().stream()
+                        .noneMatch(TextColumns.TEXT::equalsIgnoreCase));
+  }
+
   /** Whether the text columns have the usual names of a pair. */
   public boolean looksLikePairs() {
     return files.stream()

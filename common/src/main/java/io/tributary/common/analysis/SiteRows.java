@@ -17,15 +17,27 @@ import java.util.stream.Stream;
 public final class SiteRows {
   private final List<String> names;
   private final List<double[]> columns;
+  private final long[] patients; // empty unless they decide the validation set
 
   /** Takes one array for each of the rules' column names. */
   public SiteRows(AnalysisRules rules, List<double[]> columns) {
-    this(rules.columnNames(), columns);
+    this(rules.columnNames(), columns, new long[0]);
   }
 
-  private SiteRows(List<String> names, List<double[]> columns) {
+  private SiteRows(List<String> names, List<double[]> columns, long[] patients) {
     this.names = names;
     this.columns = columns;
+    this.patients = patients;
+  }
+
+  /** Returns the rows with a number for each that the rows of one person share. */
+  public SiteRows ofPatients(long[] byRow) {
+    return new SiteRows(names, columns, byRow);
+  }
+
+  /** Returns those numbers, or none; never to be changed. */
+  public long[] patients() {
+    return patients;
   }
 
   /** The number of rows. */
@@ -100,7 +112,11 @@ public final class SiteRows {
         names,
         columns.stream()
             .map(column -> IntStream.of(rows).mapToDouble(row -> column[row]).toArray())
-            .toList());
+            .toList(),
+        IntStream.of(rows)
+            .filter(row -> row < patients.length)
+            .mapToLong(row -> patients[row])
+            .toArray());
   }
 
   /** Writes what {@link SumReader#rowCounts} reads: two words, and one for each column. */

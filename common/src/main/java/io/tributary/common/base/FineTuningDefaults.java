@@ -683,9 +683,17 @@ public final class FineTuningDefaults {
     if (whole.masksUpdates()) {
       // Weights and precision share the bits of a masked value. With ten bits after the point,
       // rounding moves a mean over 100 examples by about 0.00001.
-      int spareBits = Math.max(0, whole.maskFormat().scaleBits() - 10);
+      int spareBits = Math.max(0, scaleBits(whole) - 10);
       double weight = Math.scalb(whole.update().maxWeight().doubleValue(), spareBits);
       fill("update.max-weight", Math.min(StatedMarks.WEIGHT, (long) weight), why);
+    }
+  }
+
+  private static int scaleBits(JobSpec job) {
+    try {
+      return job.maskFormat().scaleBits();
+    } catch (IllegalArgumentException sendsOnlySums) { // any other job has been refused for it
+      return 0;
     }
   }
 

@@ -16,7 +16,7 @@ import java.util.stream.IntStream;
 
 /**
  * Where the solve of a table stands whose least cell applies to the totals. Losing a site leads
- * back to the roll call.
+ * back to the roll call, unless a site refuses similar rows.
  *
  * <pre>
  * ROLL_CALL ─► CLASSES ─► CELLS ─► CENSUS ─► GRADIENT … ─► SCORES
@@ -27,6 +27,10 @@ public final class PooledState implements SolverState {
   public static final int MAX_EXCHANGES = HeadSolver.MAX_EXCHANGES + 4;
 
   private static final int FORMAT = 1;
+
+  /** The same fields, of a solve that waits for a lost site. */
+  private static final int WAITING_FORMAT = 2;
+
   private static final int PIECES = 3;
 
   private final JobSpec job;
@@ -38,6 +42,7 @@ public final class PooledState implements SolverState {
   private int exchange = 1;
   private long seed;
   private boolean done;
+  private boolean waits;
 
   public PooledState(JobSpec job) {
     this.job = job;
@@ -72,8 +77,8 @@ public final class PooledState implements SolverState {
             .sum();
   }
 
-  /** Other sites leave other rows out, so that the difference of two solves is no site's sum. */
-  public static long seedOf(JobSpec job, List<String> sites) {
+  /** A site notices by it that two solves have other sites. */
+  private static long seedOf(JobSpec job, List<String> sites) {
     return CounterRandom.deriveSeed(job.seed(), CounterRandom.streamOf(sites.toString()));
   }
 
@@ -94,7 +99,9 @@ public final class PooledState implements SolverState {
 
   @Override
   public void store(StoredFields fields) throws IOException {
-    if (fields.count(FORMAT) != FORMAT) {
+    int format = fields.count(waits ? WAITING_FORMAT : FORMAT);
+    waits = format == WAITING_FORMAT;
+    if (format != FORMAT && !waits) {
       throw new IOException("the state of the table's solver is of a newer version of Tributary");
     }
     next = fields.choice(next);
@@ -120,6 +127,11 @@ public final class PooledState implements SolverState {
     return next == Stage.Kind.GRADIENT || next == Stage.Kind.CENSUS
         ? stage.withOffsets(solver.offsets(), solver.standardization())
         : stage;
+  }
+
+  /** Whether a site of the roll call forbids a total without one of them. */
+  public boolean waits() {
+    return waits;
   }
 
   public Optional<HeadState.Solve> solve() {
@@ -156,6 +168,7 @@ public final class PooledState implements SolverState {
       case ROLL_CALL -> {
         first = offered;
         seed = seedOf(job, sites);
+        waits = total[0] != 0;
         next = Stage.Kind.CLASSES;
       }
       case CLASSES, CELLS -> {

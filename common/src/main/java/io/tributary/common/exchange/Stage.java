@@ -29,7 +29,7 @@ public record Stage(
   /**
    * What sites are told if the least cell applies to their totals.
    *
-   * @param seed of the rows that are left out
+   * @param seed stands for the sites of the solve. A site of 0.4.0 leaves rows out by it
    * @param enough for each cell that has been counted, whether it has enough persons
    */
   public record Pool(long seed, List<Boolean> enough) {

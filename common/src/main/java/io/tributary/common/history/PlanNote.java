@@ -51,6 +51,12 @@ public record PlanNote(
     CONVERSATIONS_UNCOUNTED,
     @JsonProperty("thinks")
     THINKS,
+    @JsonProperty("rare-tokens")
+    RARE_TOKENS,
+    @JsonProperty("rows-left-out")
+    ROWS_LEFT_OUT,
+    @JsonProperty("capped-counts")
+    CAPPED_COUNTS,
     @JsonProperty("fallback-for-release")
     FALLBACK_FOR_RELEASE,
     @JsonProperty("fallback-for-policy")
@@ -107,6 +113,7 @@ public record PlanNote(
             Kind.PROSE,
             Kind.CONVERSATIONS_UNCOUNTED,
             Kind.THINKS,
+            Kind.RARE_TOKENS,
             Kind.MERGED,
             Kind.POOLED_CELLS,
             Kind.VALUES_ADDED)
@@ -154,6 +161,14 @@ public record PlanNote(
                   .formatted(listed(keys), who, why);
           case PROSE ->
               "The job makes a few long rounds in place of balanced ones, because the texts are prose at every site that tells. If answers must be exact, state rounds: 20.";
+          case RARE_TOKENS ->
+              "What only one record of a site has is learned in one pass, and the rest in all. To teach such facts, raise schedule.rare-token-passes.";
+          case ROWS_LEFT_OUT ->
+              "Rows of 10 persons or more are left out at %s, for a missing value or an unknown class in %s. `tributary client data` there counts them."
+                  .formatted(who, listed(keys));
+          case CAPPED_COUNTS ->
+              "With Tributary 0.4.0 at %s, the totals can show a small site's count of cases, and two solves can show one patient. Upgrade there, or use differential privacy."
+                  .formatted(who);
           case CONVERSATIONS_CUT -> "Not all conversations are learned whole at " + who + why + ".";
           case CONVERSATIONS_UNCOUNTED ->
               reason == null

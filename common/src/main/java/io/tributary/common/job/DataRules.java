@@ -33,8 +33,8 @@ import java.util.Set;
  * @param augment random changes of the images that a pretrained model trains on; null for none
  * @param beginToken true: a language model reads plain text after the begin token that its
  *     tokenizer adds; null: without it
- * @param patientIds true: images are kept together by DICOM's Patient ID, where no column names
- *     their patient; null: the ID is not used
+ * @param patientIds true: a patient's records are kept together. Without a site's {@code
+ *     data.person}, DICOM's Patient ID or a column such as {@code patient_id} tells whose they are
  */
 public record DataRules(
     Double heldOutShare,
@@ -201,8 +201,8 @@ public record DataRules(
           "data.augment",
           augment == null ? null : "stated",
           "pretrained models of images (model.from)");
-      if (image == null) {
-        Checks.absent("data.patient-ids", patientIds, "models of images");
+      if (features == null && image == null && objective != Objective.ANALYSIS) {
+        Checks.absent("data.patient-ids", patientIds, "models of images and of tables");
       }
     }
     if (maskedShare != null && !objective.hidesTokens()) {

@@ -28,6 +28,7 @@ import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.model.TuningRules;
 import io.tributary.common.tensor.Layout;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -411,7 +412,9 @@ public record JobSpec(
       rounds = derived.rounds(rounds, model);
       model = derived.model(model);
       objective = AnalysisJob.fixed("objective", objective, Objective.ANALYSIS);
-      data = AnalysisJob.fixed("data", data, DataRules.DEFAULT);
+      boolean byPatient = analysis.trees() != null && data != null && data.patientIds() != null;
+      data =
+          AnalysisJob.fixed("data", data, Kinds.with(DataRules.DEFAULT, "patient-ids", byPatient));
       local = AnalysisJob.fixed("local", local, AnalysisJob.LOCAL);
       update = AnalysisJob.fixed("update", update, AnalysisJob.UPDATE);
       aggregation = AnalysisJob.fixed("aggregation", aggregation, AggregationRules.UNBOUNDED);
@@ -542,6 +545,12 @@ public record JobSpec(
     }
     if (privacy != null) {
       privacy.requireSolvedTable(config, local, rounds);
+      boolean onlySums =
+          local.head() != null
+              && (model.base() == null || model.tuning().kind() == TuningRules.Kind.HEAD_ONLY);
+      if (privacy.masked() != null && !onlySums) {
+        MaskFormat unusedChecked = PrivacyRules.format(update, aggregation, round);
+      }
     }
     if (noisy && privacy.sharedNoise() != null && local.head() == null) {
       throw new IllegalArgumentException(

@@ -188,12 +188,9 @@ public record PrivacyRules(
               + " but must be at least 3 with privacy.masked: a smaller sum hides nothing from"
               + " those in it");
     }
-    UpdateRules bounds =
-        update.maxWeight().equals(UpdateRules.DEFAULT.maxWeight())
-            ? Kinds.with(update, "max-weight", MASKED_MAX_WEIGHT)
-            : update;
-    MaskFormat unusedChecked = format(bounds, aggregation, round);
-    return bounds;
+    return update.maxWeight().equals(UpdateRules.DEFAULT.maxWeight())
+        ? Kinds.with(update, "max-weight", MASKED_MAX_WEIGHT)
+        : update;
   }
 
   static MaskFormat format(UpdateRules update, AggregationRules aggregation, RoundRules round) {

@@ -27,6 +27,7 @@ import java.util.Set;
  * @param knots in place of a scaling: the number's effect is linear between each two of these, and
  *     levels off beyond them. A gap is then flagged as well as filled
  * @param unseen which of the values stands for any other; null if the job cannot read another
+ * @param tails how the effect goes on beyond the outer knots; null if it levels off
  */
 public record Feature(
     String name,
@@ -38,7 +39,8 @@ public record Feature(
     @JsonDeserialize(contentUsing = Word.class) List<String> values,
     @JsonDeserialize(using = Word.class) String gap,
     List<Double> knots,
-    @JsonDeserialize(using = Word.class) String unseen) {
+    @JsonDeserialize(using = Word.class) String unseen,
+    Tails tails) {
   private static final int MAX_KNOTS = 64;
 
   /** Most values of a category, and most classes of a table. */
@@ -92,12 +94,26 @@ public record Feature(
     }
   }
 
+  /** How a number's effect goes on beyond its outer knots. */
+  public enum Tails {
+    /** With the logarithm of the distance, so that a logarithmic link can follow a power law. */
+    LOG;
+
+    @Override
+    public String toString() {
+      return KebabCase.of(this);
+    }
+  }
+
   /** Fills defaults and checks that all belongs to the kind. */
   public Feature {
     requireWord("the name of a column", name);
     String of = "column " + name + ": ";
     kind = kind != null ? kind : values == null ? Kind.NUMBER : Kind.CATEGORY;
     gap = "drop".equals(gap) ? null : gap;
+    if (knots == null) {
+      Checks.absent(of + "tails", tails, "numbers with knots");
+    }
     if (kind == Kind.CATEGORY) {
       Checks.absent(of + "range", range, "numbers");
       Checks.absent(of + "mean", mean, "numbers");
@@ -146,6 +162,21 @@ public record Feature(
         }
       }
     }
+  }
+
+  /** A feature whose effect levels off beyond its knots. */
+  public Feature(
+      String name,
+      Kind kind,
+      List<Double> range,
+      Double mean,
+      Double deviation,
+      Scale scale,
+      List<String> values,
+      String gap,
+      List<Double> knots,
+      String unseen) {
+    this(name, kind, range, mean, deviation, scale, values, gap, knots, unseen, null);
   }
 
   /** A feature without knots, and without a value for unseen ones. */
@@ -266,6 +297,7 @@ public record Feature(
     private String gap;
     private List<Double> knots;
     private String unseen;
+    private Tails tails;
 
     private Builder() {}
 
@@ -319,9 +351,15 @@ public record Feature(
       return this;
     }
 
+    public Builder tails(Tails tails) {
+      this.tails = tails;
+      return this;
+    }
+
     /** Makes the record, with the checks of its constructor. */
     public Feature build() {
-      return new Feature(name, kind, range, mean, deviation, scale, values, gap, knots, unseen);
+      return new Feature(
+          name, kind, range, mean, deviation, scale, values, gap, knots, unseen, tails);
     }
   }
 }

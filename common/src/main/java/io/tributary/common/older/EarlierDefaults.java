@@ -95,7 +95,9 @@ public final class EarlierDefaults {
   static Submission ofWhole(JobSpec job) {
     return new Submission(
         job,
-        OlderTables.lack(job) || OlderTables.hasLink(job)
+        OlderTables.lack(job)
+                || OlderTables.hasLink(job)
+                || (job.analysis() == null && OlderTables.needVersion4(job))
             ? ofTable(StatedJob.copyOf(job), job)
             : thenWithOwnNoise(job).toList());
   }
@@ -139,6 +141,29 @@ public final class EarlierDefaults {
             ? without(Set.of(NewDefault.SOLVED_TABLE), open, job)
                 .filter(each -> !Exchanges.areIn(each))
             : Optional.of(job);
+    if (!OlderTables.needVersion4(job)) {
+      return ofTable(job, noisy, trained);
+    }
+    // A site must know all choices that follow its first known one.
+    Optional<JobSpec> older = OlderTables.inVersion3(job);
+    return Stream.of(
+            noisy.map(any -> Exchanges.withOwnNoise(job)).stream(),
+            trained.stream(),
+            older.stream(),
+            older.stream()
+                .flatMap(
+                    plain ->
+                        ofTable(
+                            plain,
+                            noisy.flatMap(OlderTables::inVersion3),
+                            trained.flatMap(OlderTables::inVersion3))
+                            .stream()))
+        .flatMap(Function.identity())
+        .toList();
+  }
+
+  private static List<JobSpec> ofTable(
+      JobSpec job, Optional<JobSpec> noisy, Optional<JobSpec> trained) {
     Stream<Optional<JobSpec>> choices = Stream.of(noisy, trained);
     if (OlderTables.hasLink(job)) {
       // The first noisy version clips too tightly for a link. The jobs with a link come first,

@@ -1,5 +1,6 @@
 package io.tributary.common.older;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.Kinds;
@@ -7,13 +8,15 @@ import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.Label;
+import io.tributary.common.program.AnalysisProgram;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
- * The job of a table for sites and coordinators up to release f0be87fc, and without a link for
- * 0.3.0.
+ * The job of a table for sites and coordinators up to release f0be87fc, without a link for 0.3.0,
+ * and without tails and patient ids for 0.4.0.
  */
 public final class OlderTables {
   public static final String LINK = "data.label.link";
@@ -27,6 +30,51 @@ public final class OlderTables {
   public static boolean lack(JobSpec job) {
     return job.data().features() != null
         && (Exchanges.areIn(job) || job.data().features().stream().anyMatch(OlderTables::isNew));
+  }
+
+  public static boolean needVersion4(JobSpec job) {
+    return hasTails(job)
+        || (job.data().patientIds() != null
+            && (job.analysis() != null
+                || (job.data().features() != null && job.data().image() == null)));
+  }
+
+  private static boolean hasTails(JobSpec job) {
+    return job.data().features() != null
+        && job.data().features().stream().anyMatch(feature -> feature.tails() != null);
+  }
+
+  public static JobSpec withoutTails(JobSpec job) {
+    List<Feature> features =
+        job.data().features().stream().map(each -> Kinds.with(each, "tails", null)).toList();
+    return Kinds.with(job, "data", Kinds.with(job.data(), "features", features));
+  }
+
+  /** Returns a model's job for 0.4.0; empty if its initial weights were fitted with tails. */
+  static Optional<JobSpec> inVersion3(JobSpec job) {
+    return Optional.of(job)
+        .filter(any -> !hasTails(job) || job.model().initialWeights() == null)
+        .map(OlderTables::withoutTails)
+        .map(plain -> Kinds.with(plain, "data", Kinds.with(plain.data(), "patient-ids", null)));
+  }
+
+  /** Returns a submission for a coordinator of 0.4.0; empty if there is none. */
+  public static Optional<Submission> inVersion3(Submission job) {
+    List<JobSpec> plain =
+        Stream.concat(job.choices().stream(), AnalysisProgram.forOlderSites(job.job()).stream())
+            .filter(each -> !needVersion4(each))
+            .toList();
+    Optional<StatedJob> stated =
+        job.stated()
+            .map(keys -> keys.edited(List.of("data.patient-ids"), Map.of(), "", keys.source()));
+    stated.ifPresent(
+        keys ->
+            keys.keys()
+                .findParents("tails")
+                .forEach(feature -> ((ObjectNode) feature).remove("tails")));
+    return plain.stream()
+        .findFirst()
+        .map(first -> new Submission(first, plain, job.openKeys(), stated));
   }
 
   public static boolean hasLink(JobSpec job) {

@@ -113,6 +113,9 @@ public record AnalysisProgram(JobSpec job) implements RoundProgram {
 
   /** Returns a job without its newest key or format, for older sites; empty if there is none. */
   public static Optional<JobSpec> forOlderSites(JobSpec job) {
+    if (job.analysis() != null && job.data().patientIds() != null) {
+      return Optional.of(Kinds.with(job, "data", null));
+    }
     if (cutsAtZero(job)) {
       return Optional.of(
           Kinds.with(

@@ -22,7 +22,7 @@ public enum Disclosure {
   NOISY_HEAD_SUMS(
       "Solving a last layer under differential privacy sends sums with noise: the counts of the classes, the mean and spread of the records' vectors, gradients and errors."),
   POOLED_COUNTS(
-      "With privacy.least-cell, the persons of each class and value, and the validation scores, leave only in masked sums. A site tells the size of its validation set, and for a numeric label its first loss."),
+      "With privacy.least-cell, the persons of each class and value, and the validation scores, leave only in masked sums, as does whether the site refuses similar rows. A site tells the size of its validation set, and for a numeric label its first loss."),
   OWN_SCORES(
       "With privacy.least-cell, a site without a steward also tells its own scores, if it would take the same job without secure aggregation."),
   ANALYSIS_SUMS("An analysis sends exact counts and sums, and boosted trees send histograms."),
@@ -33,11 +33,12 @@ public enum Disclosure {
       "Where a model has scores, an evaluation also sends exact counts or sums of labels and predictions, and how many answers the model gets right, even small counts. A classifier that trains without secure aggregation also sends which classes the site has."),
   NOISY_VALIDATION(
       "Each private evaluation sends the size of the validation set, the loss with noise, and whether a record is a person. The last one also sends the job's privacy cost at the site."),
-  NOISY_SCORE("The last private evaluation sends one score with noise."),
+  NOISY_SCORE(
+      "The last private evaluation sends one score with noise, and for a table with a rare class also how well the model ranks it."),
   CHECK(
       "Asked about a job, a site says whether it would take part, why not, and which of the job's columns it lacks."),
   CHECK_COUNTS(
-      "For a job without differential privacy, it also names the columns that seem to have another unit. If it gives statistics, it adds its counts of usable records, and of unknown and filled cells. Without secure aggregation, it then also names the columns in which it merges the rare values of at least 10 persons, and tells whether it leaves out a small class."),
+      "For a job without differential privacy, it also names the columns that seem to have another unit. If it gives statistics, it adds its counts of usable records, and of unknown and filled cells, and names the columns for which it leaves out the rows of at least 10 persons. Without secure aggregation, it then also names the columns in which it merges the rare values of at least 10 persons, and tells whether it leaves out a small class."),
   COMMON_VALUES(
       "Before a new model of a table without differential privacy, a site that gives statistics names the categories and classes that the job lacks, if at least 10 and policy.least-cell of its persons have them. They go into the job and its model."),
   ROUGH_SIZE(

@@ -103,6 +103,10 @@ public record PooledTableProgram(JobSpec job) implements RoundProgram {
 
   @Override
   public RoundStep step(int sequence, Stage stage) {
+    return step(sequence, stage, false);
+  }
+
+  private RoundStep step(int sequence, Stage stage, boolean waits) {
     return RoundStep.ofSums(
         sequence,
         stage,
@@ -110,7 +114,8 @@ public record PooledTableProgram(JobSpec job) implements RoundProgram {
         values(stage.kind()),
         stage.kind() == Stage.Kind.ROLL_CALL
             ? new RoundStep.Present(maxSites())
-            : new RoundStep.SameAs(sequence - 1, sequence - stage.exchange() >= LAST_RESTART));
+            : new RoundStep.SameAs(
+                sequence - 1, waits || sequence - stage.exchange() >= LAST_RESTART));
   }
 
   @Override
@@ -130,7 +135,7 @@ public record PooledTableProgram(JobSpec job) implements RoundProgram {
     PooledState solver = new PooledState(job);
     new SolverCheckpoint(job, checkpoint, solver).load();
     return new Position(
-        step(sequence + 1, solver.stage()),
+        step(sequence + 1, solver.stage(), solver.waits()),
         solver.solve(),
         solver.failure().map(Ending::new),
         solver.untrained(),
@@ -141,7 +146,11 @@ public record PooledTableProgram(JobSpec job) implements RoundProgram {
   public Written advance(RoundStep step, Checkpoint from, Uploads uploads, Path model, Path state)
       throws IOException {
     Optional<MaskedSum> total = uploads.total();
-    long[] values = new long[values(step.stage().kind()).count() - format().values(1)];
+    // Only the roll call uses the last word of an upload.
+    long[] values =
+        new long
+            [values(step.stage().kind()).count()
+                - (step.stage().kind() == Stage.Kind.ROLL_CALL ? 0 : format().values(1))];
     for (int i = 0; total.isPresent() && i < values.length; i++) {
       values[i] = total.get().sum(i);
     }

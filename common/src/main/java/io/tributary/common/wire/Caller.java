@@ -145,6 +145,12 @@ public record Caller(
   /** The same for a {@code data.held-out-share} of 1 with texts, or with a pretrained model. */
   public static final String WHOLE_VALIDATION = "whole-validation/1";
 
+  /**
+   * It knows a feature's {@code tails} and a table's {@code data.patient-ids}, and adds whole
+   * counts under {@code privacy.least-cell}.
+   */
+  public static final String TABLES_4 = "tables/4";
+
   /** It knows {@code schedule}, and a language model's {@code model.head.window}. */
   public static final String SCHEDULES = "schedules/1";
 
@@ -176,6 +182,7 @@ public record Caller(
           PREFIXES,
           TABLES_2,
           TABLES_3,
+          TABLES_4,
           WHOLE_VALIDATION,
           VISION,
           VISION_2,

@@ -58,7 +58,7 @@ class DisclosureTest {
                             .collect(Collectors.joining(" "))))
         .as("describe the new field in Disclosure, and then list it here")
         .containsExactly(
-            "id usable_rows missing_columns unknown_values other_units reason obstacle rough_examples unseen_values filled_values prose merged_columns lacking least_cell common_values conversations",
+            "id usable_rows missing_columns unknown_values other_units reason obstacle rough_examples unseen_values filled_values prose merged_columns lacking least_cell common_values conversations dropping_columns",
             "job_digest verdict reason labels mixes_seeds",
             "datasets remarks limits",
             "datasets approved_jobs",

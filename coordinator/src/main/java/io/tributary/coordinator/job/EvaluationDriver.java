@@ -163,7 +163,8 @@ final class EvaluationDriver extends Phase {
         report.getPersons(),
         report.getScoreTotal(),
         report.getScoreNoise(),
-        report.getRenyiCostsList());
+        report.getRenyiCostsList(),
+        report.getRankedPairsList());
   }
 
   @Override

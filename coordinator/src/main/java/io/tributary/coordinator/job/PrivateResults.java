@@ -59,12 +59,36 @@ public final class PrivateResults {
                 .mapToDouble(report -> Math.pow(report.privacy().scoreNoise(), 2))
                 .sum());
     PrivateScore score = PrivateScore.of(job);
+    Auc auc = auc(scored.stream().map(HeldOutLoss::privacy).toList());
     return new RoundRecord.Privacy(
         persons,
         KebabCase.of(score),
         score.value(job, share),
         new Interval(score.value(job, shares.lower()), score.value(job, shares.upper())),
-        costs(reports));
+        costs(reports),
+        auc.value(),
+        auc.interval());
+  }
+
+  record Auc(@Nullable Double value, @Nullable Interval interval) {}
+
+  /**
+   * The pairs add up to at most the records of the rarer class, and an AUC varies no more than a
+   * share of those.
+   */
+  static Auc auc(List<HeldOutLoss.Privacy> reports) {
+    if (reports.stream().anyMatch(report -> report.rankedPairs().size() != 2)) {
+      return new Auc(null, null);
+    }
+    double right = reports.stream().mapToDouble(report -> report.rankedPairs().get(0)).sum();
+    double all = right + reports.stream().mapToDouble(report -> report.rankedPairs().get(1)).sum();
+    double variance =
+        reports.stream().mapToDouble(report -> Math.pow(report.scoreNoise() / 2, 2)).sum();
+    if (all <= Z * Math.sqrt(2 * variance)) {
+      return new Auc(null, new Interval(0, 1));
+    }
+    double auc = Math.max(0, Math.min(1, right / all));
+    return new Auc(auc, interval(auc, all, variance * (auc * auc + (1 - auc) * (1 - auc))));
   }
 
   /**
@@ -128,16 +152,28 @@ public final class PrivateResults {
     return scoreIn(newest)
         .map(
             found ->
-                "On the validation records, the %s is %s. The interval includes the noise."
-                    .formatted(
-                        PrivateScore.of(job).title(job),
-                        Scores.shown(found.value(), found.interval())));
+                found.aucInterval() != null
+                    ? ranking(found)
+                    : "On the validation records, the %s is %s. The interval includes the noise."
+                        .formatted(
+                            PrivateScore.of(job).title(job),
+                            Scores.shown(found.value(), found.interval())));
+  }
+
+  private static String ranking(RoundRecord.Privacy found) {
+    return (found.auc() == null
+            ? "The noise hides the AUC, because few validation records have the rare class: raise data.held-out-share."
+            : "On the validation records, the AUC within sites is %s. The interval includes the noise."
+                .formatted(Scores.shown(found.auc(), found.aucInterval())))
+        + " The accuracy of %s says little, since a model that never answers the rare class is mostly right too."
+            .formatted(Scores.shown(found.value(), found.interval()));
   }
 
   /** Says how to read the score and the losses, a sentence or two for each point. */
   public static List<String> caveats(JobSpec job, Optional<RoundRecord> newest) {
     List<String> caveats = new ArrayList<>();
-    if (scoreIn(newest).isPresent() && PrivateScore.of(job) == PrivateScore.ACCURACY) {
+    if (scoreIn(newest).filter(found -> found.aucInterval() == null).isPresent()
+        && PrivateScore.of(job) == PrivateScore.ACCURACY) {
       caveats.add(
           "If one answer is far more frequent than the others, a useless model is often right too.");
     }

@@ -404,8 +404,22 @@ public record RoundRecord(
    * @param metric {@code accuracy}, {@code capped-rmse} or {@code capped-loss}
    * @param interval of the value, at 95 %; it includes the noise
    * @param renyiCosts of the job, at each of the accountant's orders: the highest of any site
+   * @param auc within the sites, for a table's rare class; absent if the noise hides it
+   * @param aucInterval from 0 to 1 in that case
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Privacy(
-      boolean persons, String metric, Double value, Interval interval, List<Double> renyiCosts) {}
+      boolean persons,
+      String metric,
+      Double value,
+      Interval interval,
+      List<Double> renyiCosts,
+      Double auc,
+      Interval aucInterval) {
+    /** A result without an AUC. */
+    public Privacy(
+        boolean persons, String metric, Double value, Interval interval, List<Double> renyiCosts) {
+      this(persons, metric, value, interval, renyiCosts, null, null);
+    }
+  }
 }

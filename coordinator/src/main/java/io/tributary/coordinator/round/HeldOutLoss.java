@@ -30,11 +30,21 @@ public record HeldOutLoss(
     RightAnswers rightAnswers) {
   /** What the protocol's {@code PrivateReport} says. */
   public record Privacy(
-      boolean persons, double scoreTotal, double scoreNoise, List<Double> renyiCosts) {
+      boolean persons,
+      double scoreTotal,
+      double scoreNoise,
+      List<Double> renyiCosts,
+      List<Double> rankedPairs) {
     public Privacy {
       Checks.range("score_total", scoreTotal, -MAX_LOSS, MAX_LOSS);
       Checks.range("score_noise", scoreNoise, 0, MAX_LOSS);
+      rankedPairs.forEach(sum -> Checks.range("ranked_pairs", sum, -MAX_LOSS, MAX_LOSS));
       renyiCosts.forEach(cost -> Checks.range("renyi_costs", cost, 0, MAX_LOSS));
+    }
+
+    /** A report without pairs. */
+    public Privacy(boolean persons, double scoreTotal, double scoreNoise, List<Double> renyiCosts) {
+      this(persons, scoreTotal, scoreNoise, renyiCosts, List.of());
     }
   }
 

@@ -3,6 +3,8 @@ package io.tributary.coordinator.job;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.common.scores.Interval;
+import io.tributary.coordinator.round.HeldOutLoss;
+import java.util.List;
 import java.util.Random;
 import java.util.stream.DoubleStream;
 import org.junit.jupiter.api.Test;
@@ -34,5 +36,26 @@ class PrivateResultsTest {
   void withoutNoiseItIsWilsons() {
     assertThat(PrivateResults.interval(0.8, 50, 0))
         .hasToString(Interval.wilson(0.8, 50).toString());
+  }
+
+  @Test
+  void theIntervalOfANoisyAucHoldsTheTrueOneOrTheAucIsWithheld() {
+    Random random = new Random(1);
+    int held = 0;
+    for (int trial = 0; trial < 1_000; trial++) {
+      // Each case outranks a uniform share of the others, by the cube root: the AUC is 0.75.
+      double right = random.doubles(60).map(Math::cbrt).sum();
+      List<Double> pairs =
+          List.of(right + 3 * random.nextGaussian(), 60 - right + 3 * random.nextGaussian());
+      var found =
+          PrivateResults.auc(List.of(new HeldOutLoss.Privacy(false, 0, 6, List.of(), pairs)));
+      held += found.interval().lower() < 0.75 && 0.75 < found.interval().upper() ? 1 : 0;
+    }
+    assertThat(held).isGreaterThan(950);
+    assertThat(
+            PrivateResults.auc(
+                    List.of(new HeldOutLoss.Privacy(false, 0, 6, List.of(), List.of(4.0, 1.0))))
+                .value())
+        .isNull();
   }
 }

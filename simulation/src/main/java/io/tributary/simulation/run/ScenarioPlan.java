@@ -13,7 +13,6 @@ import io.tributary.common.base.Submission;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.PooledState;
-import io.tributary.common.exchange.Stage;
 import io.tributary.common.history.PlanNote;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
@@ -216,11 +215,10 @@ record ScenarioPlan(
       return Optional.empty();
     }
     List<String> sites = plan.answers().sites(Willingness::mayAccept);
-    Stage.Pool pool = new Stage.Pool(PooledState.seedOf(job, sites), List.of());
     List<long[]> counts =
         deal(job).entrySet().stream()
             .filter(site -> sites.contains(site.getKey().value()))
-            .map(site -> new PooledRows(job, site.getValue().data().get(), pool).counts())
+            .map(site -> new PooledRows(job, site.getValue().data().get(), List.of()).counts())
             .toList();
     return PooledState.failure(
         job,

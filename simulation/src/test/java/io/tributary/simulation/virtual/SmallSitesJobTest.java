@@ -11,6 +11,7 @@ import io.tributary.client.train.ModelTrainer;
 import io.tributary.common.base.Submission;
 import io.tributary.common.history.Histories;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.JobStage;
 import io.tributary.coordinator.internal.planning.PlanView;
@@ -45,6 +46,14 @@ class SmallSitesJobTest extends Consortium {
   private final Map<String, Integer> cases =
       new HashMap<>(Map.of("a", 9, "b", 9, "c", 9, "d", 0, "e", 9));
   private int rows = 150;
+  private String withoutTables4 = "";
+
+  @Override
+  List<String> capabilities(String site) {
+    return super.capabilities(site).stream()
+        .filter(each -> !site.equals(withoutTables4) || !each.equals(Caller.TABLES_4))
+        .toList();
+  }
 
   @BeforeEach
   void serveDefaultSites() {
@@ -155,7 +164,7 @@ class SmallSitesJobTest extends Consortium {
   }
 
   @Test
-  void aSolveBeginsAnewOnOtherRowsWhenASiteIsLostAndOutlastsARestart() {
+  void aSolveBeginsAnewWhenASiteIsLostAndOutlastsARestart() {
     Set<Long> seeds = new HashSet<>();
     passes =
         (site, message) -> {
@@ -280,6 +289,12 @@ class SmallSitesJobTest extends Consortium {
     assertThat(total.exampleCount())
         .as("the small sites count too")
         .isEqualTo(total.scores().examples());
+  }
+
+  @Test
+  void thePlanWarnsOfASiteThatCapsItsCounts() throws Exception {
+    withoutTables4 = "b";
+    assertThat(plan(4, "").warnings()).anyMatch(note -> note.contains("With Tributary 0.4.0 at b"));
   }
 
   @Test

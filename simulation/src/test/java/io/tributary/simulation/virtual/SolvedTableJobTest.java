@@ -10,8 +10,11 @@ import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.common.base.JobMethod;
 import io.tributary.common.base.StatedJob;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.job.DataRules;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.Feature;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.internal.table.Pieces;
@@ -316,6 +319,29 @@ class SolvedTableJobTest extends VirtualFederation {
 
     assertThat(Exchanges.areIn(row().spec())).isTrue();
     assertThat(logged()).doesNotContain("earlier defaults");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, true", "true, false", "false, false"})
+  void aSiteOf040CostsTheTailsAndThePatientIdsButNotTheLink(boolean older, boolean exactSums) {
+    deployed = true;
+    policy = SitePolicy.builder().statistics(exactSums).build();
+    capabilitiesOfE =
+        Caller.CAPABILITIES.stream()
+            .filter(each -> !older || !each.equals(Caller.TABLES_4))
+            .toList();
+    JobSpec plain = job("name: amount, mean: 1, deviation: 2, link: log", "");
+    List<Feature> features =
+        plain.data().features().stream()
+            .map(each -> each.knots() == null ? each : Kinds.with(each, "tails", Feature.Tails.LOG))
+            .toList();
+    DataRules data =
+        Kinds.with(Kinds.with(plain.data(), "features", features), "patient-ids", true);
+    complete(Kinds.with(plain, "data", data), 5);
+
+    assertThat(row().spec().data()).isEqualTo(older ? plain.data() : data);
+    assertThat(Exchanges.areIn(row().spec())).isEqualTo(exactSums);
+    assertThat(ledger.contributors(row().runId())).hasSize(5);
   }
 
   @ParameterizedTest

@@ -180,7 +180,7 @@ final class OnnxModel implements ModelExport.Plan {
                     FloatFile.bytes(identity).array());
         parts.add(node("Flatten", node("Gather", table, node("Cast", x, attribute("to", INT64)))));
       } else if (feature.knots() != null) {
-        parts.addAll(pieces(x, feature.knots()));
+        parts.addAll(pieces(x, feature));
         if (missing != null) {
           parts.add(node("Cast", missing, attribute("to", FLOAT)));
         }
@@ -196,7 +196,8 @@ final class OnnxModel implements ModelExport.Plan {
   }
 
   /** Adds the lower tail, the ramps and the upper tail of a number with knots. */
-  private List<String> pieces(String x, List<Double> knots) {
+  private List<String> pieces(String x, Feature feature) {
+    List<Double> knots = feature.knots();
     float[] starts = new float[knots.size() - 1];
     float[] widths = new float[starts.length];
     for (int i = 0; i < starts.length; i++) {
@@ -206,14 +207,17 @@ final class OnnxModel implements ModelExport.Plan {
     float last = knots.get(starts.length).floatValue();
     String ramps = node("Div", node("Sub", x, floats(starts)), floats(widths));
     return List.of(
-        tail(node("Sub", floats(starts[0]), x), last - starts[0]),
+        tail(node("Sub", floats(starts[0]), x), last - starts[0], feature),
         node("Min", node("Relu", ramps), floats(1)),
-        tail(node("Sub", x, floats(last)), last - starts[0]));
+        tail(node("Sub", x, floats(last)), last - starts[0], feature));
   }
 
-  private String tail(String beyond, float span) {
+  private String tail(String beyond, float span, Feature feature) {
     String distance = node("Relu", beyond);
-    return node("Div", distance, node("Add", distance, floats(span)));
+    String further = node("Add", distance, floats(span));
+    return feature.tails() == null
+        ? node("Div", distance, further)
+        : node("Log", node("Div", further, floats(span)));
   }
 
   /** Adds an operation of named inputs and of attributes, and returns the name of its result. */

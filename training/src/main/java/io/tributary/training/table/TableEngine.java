@@ -34,6 +34,9 @@ import java.util.random.RandomGenerator;
  * library, needs no closing, and gives the same bits on every machine. Confined to one thread.
  */
 public final class TableEngine implements AutoCloseable {
+  /** A class with a lower usual risk is rare. */
+  private static final double RARE = 0.15;
+
   /** Values of the pictures that are evaluated at once, in all layers. */
   private static final int EVALUATED_VALUES = 1 << 21;
 
@@ -212,6 +215,24 @@ public final class TableEngine implements AutoCloseable {
       }
 
       @Override
+      public double lastProbability() {
+        return answer[1];
+      }
+
+      @Override
+      public boolean lastIsPositive() {
+        return one[0][labelAt] == 1;
+      }
+
+      @Override
+      public boolean ranks() {
+        return classes != null
+            && classes.size() == 2
+            && config.image() == null
+            && Math.abs(usualRisk() - 0.5) > 0.5 - RARE;
+      }
+
+      @Override
       public double loss(int row, RandomGenerator random) {
         return forward(row, null);
       }
@@ -260,6 +281,26 @@ public final class TableEngine implements AutoCloseable {
         return usable ? loss : Double.NaN;
       }
     };
+  }
+
+  /** Returns the median risk of invented rows with middling numbers and any values. */
+  private double usualRisk() {
+    CounterRandom random = new CounterRandom(0, 0);
+    double[] risks = new double[15];
+    float[] row = new float[labelAt];
+    for (int i = 0; i < risks.length; i++) {
+      for (int f = 0; f < labelAt; f++) {
+        Feature feature = config.features().get(f);
+        row[f] =
+            (float)
+                (feature.categorical()
+                    ? random.nextInt(feature.values().size())
+                    : (feature.middle() - feature.centre()) / feature.spread());
+      }
+      risks[i] = predict(row)[1];
+    }
+    Arrays.sort(risks);
+    return risks[risks.length / 2];
   }
 
   /** Computes the loss of a batch, and gives the network its gradient by the outputs. */

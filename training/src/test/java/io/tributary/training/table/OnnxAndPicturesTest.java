@@ -20,7 +20,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** ONNX Runtime vouches for the forward pass, and the forward pass for the gradient. */
 class OnnxAndPicturesTest {
@@ -94,12 +93,12 @@ class OnnxAndPicturesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"logistic-regression", "mlp"})
-  void onnxRuntimeCutsANumberAtItsKnotsAsWeDo(String preset) throws Exception {
+  @CsvSource({"logistic-regression, null", "mlp, null", "logistic-regression, log"})
+  void onnxRuntimeCutsANumberAtItsKnotsAsWeDo(String preset, String tails) throws Exception {
     TableConfig model =
         (TableConfig)
             job(
-                    "features: [{name: u, knots: [2, 3, 10], gap: 4}]",
+                    "features: [{name: u, knots: [2, 3, 10], gap: 4, tails: " + tails + "}]",
                     "classes: [a, b]",
                     "preset: " + preset)
                 .modelConfig();

@@ -44,12 +44,19 @@ public final class ExactRelease {
             new UsedRows(
                 new TableSketches(table).of(IntStream.range(0, table.rows()), columns),
                 null,
-                job.dataset()));
+                job.dataset(),
+                null));
   }
 
   /** Returns that of a job which solves a table's model exactly, and is empty for any other. */
   public static Optional<ExactRelease> ofSolving(
       JobSpec job, SitePolicy policy, Function<JobSpec, Optional<SiteData>> source) {
+    return ofSolving(job, policy, source, UsedRows.UNKNOWN_SITES);
+  }
+
+  /** The same with the sites whose totals a solve with pooled cells opens. */
+  static Optional<ExactRelease> ofSolving(
+      JobSpec job, SitePolicy policy, Function<JobSpec, Optional<SiteData>> source, long sites) {
     if (!Trait.EXACT_TABLE_MODEL.holdsFor(job)) {
       return Optional.empty();
     }
@@ -77,9 +84,16 @@ public final class ExactRelease {
             examples,
             () ->
                 new UsedRows(
-                    new TableSketches(data.table().orElseThrow()).of(examples, job.seed()),
+                    new TableSketches(data.table().orElseThrow())
+                        .of(examples, job.seed(), smallestCell(job, policy)),
                     null,
-                    job.dataset())));
+                    job.dataset(),
+                    Trait.POOLED_CELLS.holdsFor(job) ? sites : null)));
+  }
+
+  /** Only in the totals of all sites can a smaller class or value have sums of its own. */
+  static int smallestCell(JobSpec job, SitePolicy policy) {
+    return job.masksUpdates() ? 0 : policy.leastCell();
   }
 
   synchronized UsedRows rows() {

@@ -8,8 +8,10 @@ import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.internal.data.CommonValues;
 import io.tributary.common.audit.Audit;
+import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.keys.SiteValues;
+import io.tributary.common.program.Trait;
 import io.tributary.common.wire.SiteCheck;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
@@ -142,8 +144,18 @@ public final class ReleaseGate {
   /** Admits a task, if its job solves a table's model. */
   public void admitSolving(TaskOrder order, SitePolicy policy) {
     if (files != null) {
-      ExactRelease.ofSolving(order.terms().job(), policy, planned)
-          .ifPresent(release -> admit(order.id().runId(), release, order.id().round() > 0));
+      JobSpec job = order.terms().job();
+      // No row of a solve with pooled cells leaves before the roll call has found its sites.
+      long sites =
+          order.stage().kind() == Stage.Kind.ROLL_CALL
+              ? UsedRows.UNKNOWN_SITES
+              : order.stage().pool().seed();
+      boolean leaves =
+          Trait.POOLED_CELLS.holdsFor(job)
+              ? sites != UsedRows.UNKNOWN_SITES
+              : order.id().round() > 0;
+      ExactRelease.ofSolving(job, policy, planned, sites)
+          .ifPresent(release -> admit(order.id().runId(), sites, release, leaves));
     }
   }
 
@@ -152,8 +164,12 @@ public final class ReleaseGate {
    *
    * @param leaves whether its sums leave now, so that the rows must be on disk first
    */
-  public synchronized void admit(String run, ExactRelease release, boolean leaves) {
-    WeakReference<Object> last = passed.get(run);
+  public void admit(String run, ExactRelease release, boolean leaves) {
+    admit(run, UsedRows.UNKNOWN_SITES, release, leaves);
+  }
+
+  private synchronized void admit(String run, long sites, ExactRelease release, boolean leaves) {
+    WeakReference<Object> last = passed.get(run + "+" + sites);
     if (files == null || (last != null && last.refersTo(release.reading))) {
       return;
     }
@@ -171,7 +187,7 @@ public final class ReleaseGate {
             Outlook.PASSING.cause(e));
       }
     }
-    passed.put(run, new WeakReference<>(release.reading));
+    passed.put(run + "+" + sites, new WeakReference<>(release.reading));
   }
 
   private Optional<String> similar(ExactRelease release) {
@@ -197,9 +213,9 @@ public final class ReleaseGate {
 
   /** It names neither a count nor a column, because the coordinator hears it. */
   private static String reason(ExactRelease release) {
-    return "this site's policy.refuse-similar-rows forbids rows or curves that differ by only a few from those of an earlier job: ask the site, whose log names it. "
+    return "this site's policy.refuse-similar-rows forbids rows, sites or curves that differ by only a few from those of an earlier job: ask the site, whose log names it. "
         + (release.job.analysis() == null
-            ? "Wait until more of its rows have changed, train with differential privacy, or leave the site out"
+            ? "Wait for all sites or for many more rows, or train with differential privacy"
             : "Only jobs that share analysis.complete from the first one on avoid this");
   }
 

@@ -21,13 +21,16 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.AnalysisRules;
+import io.tributary.common.model.Feature;
 import io.tributary.common.program.AnalysisProgram;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.SiteCheck;
 import java.io.IOException;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,12 +52,12 @@ public final class SiteAnalysis<S> {
 
   private SiteAnalysis(JobSpec job, SitePolicy policy, Analysis<S> analysis, TableColumns columns) {
     this.job = job;
-    this.rows = new SiteRows(job.analysis(), columns.values());
+    this.rows = columns.rows(job);
     this.analysis = analysis;
     site = analysis.at(rows);
     verdicts = site.verdicts(ReleasePolicy.leastCell(policy, job.analysis(), analysis));
     fingerprint = rows.fingerprint();
-    release = new ExactRelease(job, policy, rows, () -> usedRows(columns.data()));
+    release = new ExactRelease(job, policy, rows, () -> usedRows(columns.data(), policy));
   }
 
   /** Reads the table, and logs what is wrong with it. */
@@ -113,14 +116,27 @@ public final class SiteAnalysis<S> {
     return fingerprint;
   }
 
-  private UsedRows usedRows(SiteData data) {
+  private UsedRows usedRows(SiteData data, SitePolicy policy) {
     AnalysisRules rules = job.analysis();
     int[] places = data.rows().toArray();
+    int[] complete = rows.withValuesIn(SiteRows.required(rules)).stream().toArray();
+    int[] inTable = IntStream.of(complete).map(row -> places[row]).toArray();
+    List<Feature> read =
+        rules.variables().stream()
+            .sorted(Comparator.comparing(variable -> !variable.equals(rules.outcome())))
+            .map(AnalysisRules.Variable::feature)
+            .toList();
+    TableSketches sketches = new TableSketches(data.table().orElseThrow());
     Map<String, UsedRows.RowSet> cells =
-        new TableSketches(data.table().orElseThrow())
-            .of(
-                rows.withValuesIn(SiteRows.required(rules)).stream().map(row -> places[row]),
-                rules.variables().stream().map(AnalysisRules.Variable::name).toList());
+        sketches.of(IntStream.of(inTable), read.stream().map(Feature::name).toList());
+    SiteRows selected = rows.select(complete);
+    cells.putAll(
+        sketches.byValue(
+            inTable,
+            read,
+            f -> selected.column(read.get(f).name()),
+            0,
+            ExactRelease.smallestCell(job, policy)));
     UsedRows used = UsedRows.of(rules, rows).with(cells, job.dataset());
     return AnalysisProgram.plan(job).has(AnalysisFormat.V3) ? used.inFormat3() : used;
   }

@@ -8,6 +8,7 @@ import io.tributary.client.data.internal.tables.Sketch;
 import io.tributary.client.internal.analysis.UsedRows.RowSet;
 import io.tributary.common.model.Feature;
 import io.tributary.common.random.CounterRandom;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.IntFunction;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.NullMarked;
@@ -27,6 +29,9 @@ import org.jspecify.annotations.NullMarked;
 final class TableSketches {
   /** Bounds a release's file. A person who comes or goes shows in nearly every column. */
   private static final int MAX_COLUMNS = 256;
+
+  /** The same for classes and values, of which the label's come first. */
+  private static final int MAX_VALUES = 1_024;
 
   private static final long MISSING = Long.MIN_VALUE;
 
@@ -48,12 +53,66 @@ final class TableSketches {
     return sets;
   }
 
+  /**
+   * Returns a set for each class and value of some rows.
+   *
+   * @param features all that the job reads, the label first
+   * @param valuesOf gives a category's value in each of the rows, by the category's place
+   * @param split is equal for jobs that hold out the same rows
+   * @param minPersons of a value that has sums of its own
+   */
+  Map<String, RowSet> byValue(
+      int[] rows,
+      List<Feature> features,
+      IntFunction<double[]> valuesOf,
+      long split,
+      int minPersons) {
+    long[] whole = new long[table.rows()];
+    long ofColumns = 0;
+    List<String> names = features.stream().map(Feature::name).toList();
+    for (int column : columns(names)) {
+      long[] keys = keys(column);
+      Arrays.setAll(whole, row -> CounterRandom.deriveSeed(whole[row], keys[row]));
+      ofColumns = CounterRandom.deriveSeed(ofColumns, CounterRandom.streamOf(name(column)));
+    }
+    Map<String, RowSet> sets = new TreeMap<>();
+    for (int f = 0; f < features.size() && sets.size() < MAX_VALUES; f++) {
+      if (!features.get(f).categorical()) {
+        continue;
+      }
+      int column = column(names.get(f), f == 0);
+      long ofColumn = CounterRandom.deriveSeed(0, keys(column));
+      double[] values = valuesOf.apply(f);
+      Map<Double, List<Integer>> places =
+          IntStream.range(0, rows.length).boxed().collect(Collectors.groupingBy(i -> values[i]));
+      List<String> words = features.get(f).values();
+      for (int value = 0; value < words.size() && sets.size() < MAX_VALUES; value++) {
+        int[][] persons =
+            byPerson(
+                places.getOrDefault((double) value, List.of()).stream().mapToInt(i -> rows[i]));
+        if (persons.length >= minPersons) {
+          sets.put(
+              "%s%s = %s%s%08x/%08x"
+                  .formatted(
+                      UsedRows.WITH,
+                      Words.nameKey(table.names().get(column)),
+                      Words.valueKey(words.get(value)),
+                      UsedRows.IN,
+                      (int) ofColumns,
+                      (int) split),
+              set(persons, whole, ofColumn));
+        }
+      }
+    }
+    return sets;
+  }
+
   /** Returns the sets of a solved model. */
-  Map<String, RowSet> of(TableExamples examples, long seed) {
+  Map<String, RowSet> of(TableExamples examples, long seed, int minPersons) {
     int[][] usable = byPerson(IntStream.of(examples.reading().usable()));
     int[] features = columns(examples.config().features().stream().map(Feature::name).toList());
-    int label = entries.indexOf(entries.of(examples.config().label().name(), true).name());
-    // Sums without a random part of the rows cannot be subtracted from those of an analysis.
+    int label = column(examples.config().label().name(), true);
+    // Whole columns without a random part of the rows cannot be subtracted from an analysis's.
     String suffix = examples.heldOut().count() > 0 ? " as a feature" : "";
     Map<String, RowSet> sets = new TreeMap<>();
     long[] whole = keys(label);
@@ -65,17 +124,32 @@ final class TableSketches {
     }
     // Many changed rows may be few training rows. Another seed or column gives an unrelated split.
     long split = CounterRandom.deriveSeed(seed, CounterRandom.streamOf(sets.keySet().toString()));
+    int[] training =
+        IntStream.range(0, examples.training().count()).map(examples::trainingRow).toArray();
     sets.put(
-        "training rows (split %08x)".formatted((int) split),
-        set(
-            byPerson(IntStream.range(0, examples.training().count()).map(examples::trainingRow)),
-            whole));
+        UsedRows.TRAINING + " (split %08x)".formatted((int) split),
+        set(byPerson(IntStream.of(training)), whole));
+    List<Feature> read = new ArrayList<>(examples.config().features());
+    read.add(0, examples.config().label().column());
+    sets.putAll(
+        byValue(
+            training,
+            read,
+            f -> examples.reading().column(training, Math.floorMod(f - 1, read.size())),
+            examples.heldOut().count() > 0 ? split : 0,
+            minPersons));
     return sets;
+  }
+
+  /** A site may name its label's column apart from the others. */
+  private int column(String name, boolean mayBeLabel) {
+    int column = entries.indexOf(entries.of(name, mayBeLabel).name());
+    return column >= 0 ? column : entries.indexOf(entries.of(name, !mayBeLabel).name());
   }
 
   private int[] columns(List<String> names) {
     return names.stream()
-        .map(name -> entries.indexOf(entries.of(name, false).name()))
+        .map(name -> column(name, false))
         .sorted(Comparator.comparing(table.names()::get))
         .limit(MAX_COLUMNS)
         .mapToInt(Integer::intValue)
@@ -102,6 +176,10 @@ final class TableSketches {
   }
 
   private static RowSet set(int[][] persons, long[] keys) {
+    return set(persons, keys, CounterRandom.deriveSeed(0, keys));
+  }
+
+  private static RowSet set(int[][] persons, long[] keys, long ofColumn) {
     LongStream.Builder places = LongStream.builder();
     LongStream.Builder values = LongStream.builder();
     for (int[] rows : persons) {
@@ -120,8 +198,7 @@ final class TableSketches {
         values.add(value);
       }
     }
-    return new RowSet(
-        CounterRandom.deriveSeed(0, keys), Sketch.of(places.build()), Sketch.of(values.build()));
+    return new RowSet(ofColumn, Sketch.of(places.build()), Sketch.of(values.build()));
   }
 
   private long[] keys(int column) {

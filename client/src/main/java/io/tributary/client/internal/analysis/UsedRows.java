@@ -11,6 +11,7 @@ import io.tributary.common.model.AnalysisRules.Variable;
 import io.tributary.common.random.CounterRandom;
 import java.util.BitSet;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -29,8 +30,26 @@ import org.jspecify.annotations.Nullable;
  * @param curve the step and the group of survival curves, which decide how they are thinned; else
  *     null
  * @param dataset null for the default one
+ * @param sites stands for those in the totals of a solve with pooled cells; else null
  */
-record UsedRows(Map<String, RowSet> sets, @Nullable String curve, @Nullable String dataset) {
+record UsedRows(
+    Map<String, RowSet> sets,
+    @Nullable String curve,
+    @Nullable String dataset,
+    @Nullable Long sites) {
+  /** The sites of a solve with pooled cells before its roll call. */
+  static final long UNKNOWN_SITES = 0;
+
+  /** Begins the name of the rows with one class or value. */
+  static final String WITH = "rows with ";
+
+  /**
+   * Two hashes follow in that name: one of the job's columns, and after a slash one of its split.
+   */
+  static final String IN = " in ";
+
+  static final String TRAINING = "training rows";
+
   private static final String VALUES = "values of ";
   private static final String EVENTS = "events of ";
 
@@ -54,6 +73,13 @@ record UsedRows(Map<String, RowSet> sets, @Nullable String curve, @Nullable Stri
     long distance(RowSet other) {
       return table == other.table ? places.distance(other.places) : values.distance(other.values);
     }
+
+    /** The same for values of other columns, of which only the number can be compared. */
+    long roughDistance(RowSet other) {
+      return table == other.table
+          ? places.distance(other.places)
+          : Math.abs(values.size() - other.values.size());
+    }
   }
 
   static UsedRows of(AnalysisRules rules, SiteRows rows) {
@@ -75,19 +101,24 @@ record UsedRows(Map<String, RowSet> sets, @Nullable String curve, @Nullable Stri
         rules.grid() == null
             ? null
             : rules.grid().step() + (rules.group() == null ? "" : " by " + name(rules.group())),
+        null,
         null);
   }
 
   /** The same for curves in format 3, which shows other points than the earlier ones. */
   UsedRows inFormat3() {
-    return new UsedRows(sets, curve + ", format 3", dataset);
+    return new UsedRows(sets, curve + ", format 3", dataset, sites);
   }
 
   /** Adds the sets in the site's own terms, and names their data set. */
   UsedRows with(Map<String, RowSet> cells, @Nullable String name) {
     Map<String, RowSet> all = new TreeMap<>(sets);
     all.putAll(cells);
-    return new UsedRows(all, curve, name);
+    return new UsedRows(all, curve, name, sites);
+  }
+
+  private boolean isOfSolve() {
+    return sets.keySet().stream().anyMatch(name -> name.startsWith(TRAINING));
   }
 
   boolean isOfAnalysis() {
@@ -188,6 +219,7 @@ record UsedRows(Map<String, RowSet> sets, @Nullable String curve, @Nullable Stri
                 set -> {
                   RowSet before = earlier.sets.get(set.getKey());
                   return before != null
+                      && !set.getKey().startsWith(WITH)
                       && Verdict.isSmall(set.getValue().distance(before), leastCell);
                 })
             .map(Map.Entry::getKey)
@@ -196,7 +228,9 @@ record UsedRows(Map<String, RowSet> sets, @Nullable String curve, @Nullable Stri
                     .thenComparing(name -> name.startsWith(CELLS)))
             .map(
                 name ->
-                    "its %s differ by fewer than %s persons from those".formatted(name, leastCell));
+                    "its %s differ by fewer than %s persons from those".formatted(name, leastCell))
+            .or(() -> differenceByValue(earlier, leastCell))
+            .or(() -> differenceInSites(earlier).filter(any -> leastCell > 1));
     boolean otherCurve =
         leastCell > 1
             && curve != null
@@ -208,5 +242,61 @@ record UsedRows(Map<String, RowSet> sets, @Nullable String curve, @Nullable Stri
         ? Optional.of(
             "its curves have another step, other groups or another format, so their counts may differ by a few events from those")
         : few;
+  }
+
+  /**
+   * The sums are by class and value, so many other persons hide nobody. Other columns or another
+   * split change a few persons of nearly any rare value, so there only a single one counts.
+   */
+  private Optional<String> differenceByValue(UsedRows earlier, int leastCell) {
+    Map<String, String> namesBefore = new HashMap<>();
+    earlier.values().forEach(name -> namesBefore.put(withoutHash(name), name));
+    return values()
+        .filter(
+            name -> {
+              String nameBefore = namesBefore.get(withoutHash(name));
+              if (nameBefore == null) {
+                return false;
+              }
+              RowSet now = sets.get(name);
+              RowSet before = earlier.sets.get(nameBefore);
+              long distance =
+                  name.regionMatches(0, nameBefore, 0, name.lastIndexOf('/'))
+                      ? now.values.distance(before.values)
+                      : now.roughDistance(before);
+              return Verdict.isSmall(
+                  distance, name.equals(nameBefore) ? leastCell : Math.min(2, leastCell));
+            })
+        .findFirst()
+        .map(
+            name ->
+                "its %s differ by fewer than %s persons from those"
+                    .formatted(withoutHash(name), leastCell));
+  }
+
+  private Stream<String> values() {
+    return sets.keySet().stream().filter(name -> name.startsWith(WITH));
+  }
+
+  private static String withoutHash(String name) {
+    return name.substring(0, name.lastIndexOf(IN));
+  }
+
+  /** This site's unchanged part cancels out of two totals, and leaves that of the other sites. */
+  private Optional<String> differenceInSites(UsedRows earlier) {
+    boolean differ =
+        sites != null && sites == UNKNOWN_SITES
+            ? earlier.sites == null
+            : !Objects.equals(sites, earlier.sites);
+    return differ && isOfSolve() && earlier.isOfSolve() && hasASetOf(earlier)
+        ? Optional.of(
+            "it has other sites or another seed, so a small site's rows may be all that its sums differ by from those")
+        : Optional.empty();
+  }
+
+  private boolean hasASetOf(UsedRows earlier) {
+    return sets.entrySet().stream()
+        .filter(set -> set.getValue().values.size() > 0 && earlier.sets.containsKey(set.getKey()))
+        .anyMatch(set -> set.getValue().distance(earlier.sets.get(set.getKey())) == 0);
   }
 }

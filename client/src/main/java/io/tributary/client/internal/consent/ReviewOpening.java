@@ -140,7 +140,7 @@ public final class ReviewOpening {
       return "If a person withdraws, this site repeats its first answer for each column, because a new one would show that person.";
     }
     boolean compared = job.analysis() != null || Trait.EXACT_TABLE_MODEL.holdsFor(job);
-    return "If a person withdraws and such a job runs again, the difference of the two can show %s. %s Take the records out, and refuse the next job until many persons have changed, unless it has differential privacy."
+    return "If a person withdraws and such a job runs again, the difference of the two can show %s. %s Other patients who come or go do not reliably hide that person: only noise does. Take the records out, and accept the next job only with differential privacy."
         .formatted(
             compared
                 ? "that person's row"
@@ -148,7 +148,7 @@ public final class ReviewOpening {
                     ? "the label and the vector of that person's text or image"
                     : "that person's records",
             compared
-                ? "This site warns of such a pair, and refuses it with policy.refuse-similar-rows."
+                ? "This site warns of most such pairs, and refuses those with policy.refuse-similar-rows."
                 : "This site does not notice such a pair.");
   }
 

@@ -26,6 +26,7 @@ import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiConsumer;
@@ -155,7 +156,7 @@ public final class SpendFile {
      * An evaluation that tells of no record. Its whole cost is saved for the last model's score.
      */
     public static Line guess(TaskId task, double sigma, Digest model) {
-      return judge(task, sigma, model, 0, 0).with(new Score(0, 0));
+      return judge(task, sigma, model, 0, 0).with(new Score(0, 0, null));
     }
 
     public boolean guesses() {
@@ -186,8 +187,10 @@ public final class SpendFile {
   /**
    * An evaluation's noisy score. With a sigma of 0 there is none, and its cost is saved for a later
    * one.
+   *
+   * @param pairs those that the model ranks rightly and wrongly; null but for a rare class
    */
-  public record Score(double sigma, long sum) {}
+  public record Score(double sigma, long sum, List<Long> pairs) {}
 
   /**
    * The exchanges of a noisy head.

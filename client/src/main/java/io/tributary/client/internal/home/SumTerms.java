@@ -38,7 +38,7 @@ public record SumTerms(
     String label, String training, List<String> sites, RowSample rows, String vectors, Long seed) {
   private static final int MAX_BYTES = 128 << 10;
 
-  /** Stands for the training of a run whose sums lack a random part of the rows. */
+  /** Stands for the training of a run with pooled cells, whose repeats the gate notices. */
   private static final String SAMPLED = "sampled";
 
   public static SumTerms of(TaskOrder order) {

@@ -146,6 +146,12 @@ public record CheckAnswers(JobSpec job, SitePolicy policy, Supplier<Optional<Sit
           .flatMap(own -> DataFindings.coarseRows(job, own, policy.leastCell()))
           .ifPresent(rows -> answer.addAllMergedColumns(rows.widelyMerged()));
     }
+    if (accepts && describes && job.data().features() != null && !job.protectsRecords()) {
+      data.get()
+          .filter(SiteData::holdsTable)
+          .map(own -> own.examples(job, policy.oneClass(), toldByTheCheck -> {}))
+          .ifPresent(examples -> answer.addAllDroppingColumns(examples.droppingColumns()));
+    }
     if (describes
         && (accepts || obstacle != Obstacle.OBSTACLE_OTHER)
         && TunedDefaults.followsData(job)) {

@@ -284,7 +284,7 @@ public final class ClientTraining {
       throws IOException {
     JobSpec job = order.terms().job();
     gate.admitSolving(order, datasets.policyFor(job));
-    PooledRows rows = new PooledRows(job, table(job), order.stage().pool());
+    PooledRows rows = new PooledRows(job, table(job), order.stage().pool().enough());
     if (!storage.isSimulated()) {
       storage.requireSameRecords(order, rows.fingerprint());
     }

@@ -78,7 +78,7 @@ final class MaskedRepeats {
     }
   }
 
-  /** A solve with pooled cells leaves other rows out whenever it has other sites. */
+  /** The gate of exact releases compares the sites of solves with pooled cells. */
   private boolean mayRepeat(JobSpec job) {
     return datasets.policyFor(job).repeatMasked() || Trait.POOLED_CELLS.holdsFor(job);
   }

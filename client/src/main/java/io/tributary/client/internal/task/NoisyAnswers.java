@@ -26,6 +26,7 @@ import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.v1.PrivateReport;
 import io.tributary.training.PrivateSteps;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.DoubleStream;
 import org.jspecify.annotations.NullMarked;
@@ -152,7 +153,11 @@ final class NoisyAnswers {
                   order.model().digest(),
                   terms.split().heldOut().length,
                   (long) sums[0])
-              .with(new SpendFile.Score(scoreSigma, (long) sums[1]));
+              .with(
+                  new SpendFile.Score(
+                      scoreSigma,
+                      (long) sums[1],
+                      sums.length > 2 ? List.of((long) sums[2], (long) sums[3]) : null));
       charge(line);
     }
     PrivateReport.Builder report =
@@ -161,6 +166,10 @@ final class NoisyAnswers {
       report
           .setScoreTotal(line.score().sum() / PrivateSteps.LOSS_UNITS)
           .setScoreNoise(line.score().sigma());
+      if (line.score().pairs() != null) {
+        report.setScoreNoise(line.score().sigma() * PrivateSteps.NOISE_BESIDE_PAIRS);
+        line.score().pairs().forEach(sum -> report.addRankedPairs(sum / PrivateSteps.LOSS_UNITS));
+      }
     }
     if (last) {
       report.addAllRenyiCosts(account.costs(order.id().runId()));

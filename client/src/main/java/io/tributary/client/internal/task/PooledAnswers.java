@@ -13,6 +13,7 @@ import io.tributary.client.train.internal.data.PooledRows;
 import io.tributary.common.analysis.SumsRefusedException;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.exchange.PooledState;
+import io.tributary.common.exchange.Stage;
 import io.tributary.common.exchange.SummedScores;
 import io.tributary.common.head.HeadSums;
 import io.tributary.common.job.AnswerSums;
@@ -40,7 +41,12 @@ final class PooledAnswers {
             case SCORES -> scores(rows, policy, weights).words(classes);
             default -> new long[0];
           };
-      return new PooledTableProgram(job).format().split(Arrays.copyOf(words, words.length + 1));
+      long[] upload = Arrays.copyOf(words, words.length + 1);
+      if (order.stage().kind() == Stage.Kind.ROLL_CALL
+          && Boolean.TRUE.equals(policy.refuseSimilarRows())) {
+        upload[0] = 1; // so that the solve waits for this site if it is lost
+      }
+      return new PooledTableProgram(job).format().split(upload);
     } catch (SumsRefusedException e) {
       throw new TaskRefusedException(
           "the sums of this site's table are too large to add: give its columns knots, or a scaling that fits them",

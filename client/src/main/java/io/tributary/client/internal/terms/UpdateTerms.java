@@ -5,6 +5,7 @@ import io.tributary.client.train.LocalUpdate;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.algorithm.Algorithm;
 import io.tributary.common.algorithm.UpdateRefusedException;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.TaskJobs;
 import io.tributary.common.masks.Members;
@@ -92,7 +93,9 @@ public record UpdateTerms(JobSpec job, LocalPlan plan, int chunkBytes, PrivateTe
       stages.add(
           "weight: the trainer counts its examples as it works, and those counts leave; the counts of examples and steps shown here are placeholders");
     }
-    if (job.masksUpdates()) {
+    if (job.masksUpdates() && Exchanges.areAllOf(job)) {
+      stages.add("masked: its sums are hidden under a new mask");
+    } else if (job.masksUpdates()) {
       stages.add(
           "masked: times its weight, rounded up or down at random to %d bits after the point, and hidden under a new mask"
               .formatted(job.maskFormat().scaleBits()));

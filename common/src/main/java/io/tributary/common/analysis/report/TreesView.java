@@ -227,7 +227,7 @@ record TreesView(AnalysisRules rules, BoostedTrees found) implements FindingsVie
             trees.maxBins(),
             found.validationRows(),
             trees.validationColumn() == null
-                ? "a hash of their covariates"
+                ? "a hash of their covariates, or with data.patient-ids of their person"
                 : "the column " + trees.validationColumn(),
             found.tuning() == null
                 ? ""

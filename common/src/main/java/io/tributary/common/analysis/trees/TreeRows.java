@@ -52,6 +52,14 @@ final class TreeRows {
     if (plan.trees.validationColumn() != null) {
       return all.column(plan.trees.validationColumn());
     }
+    return LongStream.of(all.patients().length > 0 ? all.patients() : hashes(plan, all))
+        .mapToDouble(
+            hash ->
+                new CounterRandom(plan.seed, hash).nextDouble() < plan.trees.validation() ? 1 : 0)
+        .toArray();
+  }
+
+  private static long[] hashes(TreePlan plan, SiteRows all) {
     long[] hashes = new long[all.count()];
     for (String name : plan.rules.covariates().stream().map(Variable::name).sorted().toList()) {
       double[] column = all.column(name);
@@ -59,11 +67,7 @@ final class TreeRows {
           hashes,
           row -> CounterRandom.deriveSeed(hashes[row], Float.floatToIntBits(single(column[row]))));
     }
-    return LongStream.of(hashes)
-        .mapToDouble(
-            hash ->
-                new CounterRandom(plan.seed, hash).nextDouble() < plan.trees.validation() ? 1 : 0)
-        .toArray();
+    return hashes;
   }
 
   int count() {

@@ -55,6 +55,10 @@ public record Facts(
       return presence != Presence.CONNECTED;
     }
 
+    boolean lacks(String capability) {
+      return version.filter(known -> !known.capabilities().contains(capability)).isPresent();
+    }
+
     boolean canRun(JobSpec job) {
       return version.filter(known -> known.objection(job).isEmpty()).isPresent();
     }

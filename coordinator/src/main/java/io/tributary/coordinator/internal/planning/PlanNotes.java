@@ -6,6 +6,8 @@ import io.tributary.common.history.PlanNote;
 import io.tributary.common.history.PlanNote.Kind;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
+import io.tributary.common.program.Trait;
+import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.v1.ConversationFit;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -131,6 +133,19 @@ final class PlanNotes {
     notes.addAll(ConversationNotes.of(job, fits, isPreview));
   }
 
+  /** Sites of 0.4.0 count only up to the least cell, and leave random rows out. */
+  void cappedCounts(JobSpec job, Answers answers, List<Facts.Site> sites) {
+    List<String> willing = answers.sites(Willingness::mayAccept);
+    List<String> older =
+        sites.stream()
+            .filter(site -> willing.contains(site.name()) && site.lacks(Caller.TABLES_4))
+            .map(Facts.Site::name)
+            .toList();
+    if (Trait.POOLED_CELLS.holdsFor(job) && !older.isEmpty()) {
+      add(Kind.CAPPED_COUNTS, older, List.of(), null);
+    }
+  }
+
   /** Notes who does not take part, and what the others merge. */
   void attendance(Answers answers, List<Facts.Site> away) {
     Map<String, String> reasons = new TreeMap<>();
@@ -159,6 +174,18 @@ final class PlanNotes {
         .collect(Collectors.groupingBy(reasons::get, LinkedHashMap::new, Collectors.toList()))
         .forEach(
             (why, sites) -> notes.add(PlanNote.of(Kind.LEFT_OUT, sites, List.of(), why, null)));
+    List<String> dropping =
+        answers.saying(answer -> answer.willingness().mayAccept() && !answer.dropping().isEmpty());
+    if (!dropping.isEmpty()) {
+      add(
+          Kind.ROWS_LEFT_OUT,
+          dropping,
+          answers.bySite().values().stream()
+              .flatMap(answer -> answer.dropping().stream())
+              .distinct()
+              .toList(),
+          null);
+    }
     if (!merging.isEmpty()) {
       notes.add(PlanNote.of(Kind.MERGED, merging, List.copyOf(columns), null, null));
     }

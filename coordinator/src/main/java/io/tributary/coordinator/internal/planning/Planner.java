@@ -154,6 +154,10 @@ public final class Planner {
     notes.absentSites(known.get(0), chosen, absent.gains(known.get(0), chosen));
     notes.objections(known.get(0), chosen, objections, answers);
     notes.attendance(answers, facts.away());
+    notes.cappedCounts(chosen, answers, facts.sites());
+    if (chosen.schedule() != null && chosen.schedule().rareTokenPasses() == 1) {
+      notes.add(PlanNote.Kind.RARE_TOKENS, List.of(), List.of(), null);
+    }
     notes.conversations(chosen, answers, facts.purpose() == Facts.Purpose.PREVIEW);
     Plan.Outline outline =
         new Plan.Outline(chosen, answers, facts.away(), notes.all(), List.of(), unmasked);
@@ -192,7 +196,7 @@ public final class Planner {
     Submission grown =
         Stream.of(values, classes)
             .map(more -> job.mapped(each -> SiteValues.added(each, more)))
-            .filter(other -> before.holdFor(askDraft(other)) && losesNoSite(job, other))
+            .filter(other -> losesNoSite(asItWillRun(job), asItWillRun(other)))
             .findFirst()
             .orElse(job);
     Answers left = askDraft(grown);
@@ -212,10 +216,18 @@ public final class Planner {
     return grown;
   }
 
+  /** Added values draw other validation rows, which can leave a site with too few cases. */
+  private Submission asItWillRun(Submission job) {
+    return SmallSites.pooled(job, draft(job, facts), this::askDraft, new PlanNotes()).orElse(job);
+  }
+
   /**
    * A site may have pinned a fallback, which changes too. One that is here outweighs absent ones.
    */
   private boolean losesNoSite(Submission job, Submission changed) {
+    if (!askDraft(job).holdFor(askDraft(changed))) {
+      return false;
+    }
     Answers before = ask(allowed(job));
     Answers after = ask(allowed(changed));
     return before.holdFor(after)

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param roughExamples 0 for a small site, or one that does not tell
  * @param prose whether its texts are prose; null if it does not tell
  * @param merged the columns in which it changes many rare values
+ * @param dropping the columns for which it leaves many rows out
  * @param leastCell 0 unless the site could apply it to the totals of all sites
  * @param values by column, its common ones that the job lacks
  * @param conversations how they fit the job's model; null if it reports nothing
@@ -32,12 +33,13 @@ public record SiteAnswer(
     long roughExamples,
     @Nullable Boolean prose,
     List<String> merged,
+    List<String> dropping,
     int leastCell,
     Map<String, List<String>> values,
     @Nullable ConversationFit conversations) {
 
   public SiteAnswer(Willingness willingness, SiteCheck check) {
-    this(willingness, check, 0, null, List.of(), 0, Map.of(), null);
+    this(willingness, check, 0, null, List.of(), List.of(), 0, Map.of(), null);
   }
 
   /** Stands in for a site that is not asked. */
@@ -74,6 +76,7 @@ public record SiteAnswer(
         answer.getRoughExamples(),
         answer.hasProse() ? answer.getProse() : null,
         among(columns, answer.getMergedColumnsList()),
+        among(columns, answer.getDroppingColumnsList()),
         answer.getLeastCell(),
         values,
         answer.hasConversations() && Disclosure.describesConversations(job)

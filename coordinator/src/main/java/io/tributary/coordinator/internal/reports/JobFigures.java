@@ -143,6 +143,15 @@ public final class JobFigures {
             ? loss + " of round " + kept.get().round()
             : ShownLoss.isNoisy(job) ? "capped " + loss + ", with noise" : loss,
         kept.map(record -> ShownLoss.of(job, record)).map(JobFigures::large).orElse(null),
+        "AUC, with noise",
+        PrivateResults.scoreIn(kept)
+            .filter(found -> found.aucInterval() != null)
+            .map(
+                found ->
+                    found.auc() == null
+                        ? "hidden by noise"
+                        : withInterval(found.auc(), found.aucInterval()))
+            .orElse(null),
         job.protectsRecords() ? PrivateScore.of(job).title(job) + ", with noise" : "noisy score",
         PrivateResults.scoreIn(kept)
             .map(found -> withInterval(found.value(), found.interval()))

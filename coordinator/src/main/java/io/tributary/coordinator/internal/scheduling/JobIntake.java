@@ -78,10 +78,11 @@ record JobIntake(
     JobSpec job = AnalysisProgram.inNewestFormat(given.job());
     return new Submission(
         job,
-        AnalysisProgram.forOlderSites(job).stream()
-            .flatMap(
-                older ->
-                    Stream.concat(Stream.of(older), AnalysisProgram.forOlderSites(older).stream()))
+        Stream.iterate(
+                AnalysisProgram.forOlderSites(job),
+                Optional::isPresent,
+                older -> older.flatMap(AnalysisProgram::forOlderSites))
+            .flatMap(Optional::stream)
             .filter(any -> membership.isDeployed())
             .toList(),
         given.openKeys(),

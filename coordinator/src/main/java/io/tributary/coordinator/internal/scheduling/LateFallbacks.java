@@ -4,6 +4,7 @@ import io.tributary.common.base.Submission;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.policy.UpdateLimits;
+import io.tributary.common.program.Trait;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.ModelRow;
@@ -63,13 +64,19 @@ final class LateFallbacks {
 
   /** Returns a sentence on what to do if only the lost sites' privacy holds the job up, or "". */
   String advice(Attendance attendance) {
-    return sitesWithoutMasks(attendance)
-        .filter(any -> mayHaveOpenedTotals())
-        .map(
-            sites ->
-                ". The rows of %s are in totals that were opened, so exact sums of the others could show them. Wait for it, or use differential privacy. To accept that risk, stop this job, and run `tributary job clone %s --name NEW --set 'sites=%s' --config FILE`"
-                    .formatted(Attendance.names(lost(attendance)), job.name(), sites))
-        .orElse("");
+    if (!Trait.POOLED_CELLS.holdsFor(job.spec())
+        || lost(attendance).isEmpty()
+        || !mayHaveOpenedTotals()) {
+      return "";
+    }
+    return ". The rows of %s are in totals that were opened, so exact sums of the others could show them. Wait for it, or use differential privacy"
+            .formatted(Attendance.names(lost(attendance)))
+        + sitesWithoutMasks(attendance)
+            .map(
+                sites ->
+                    ". To accept that risk, stop this job, and run `tributary job clone %s --name NEW --set 'sites=%s' --config FILE`"
+                        .formatted(job.name(), sites))
+            .orElse("");
   }
 
   private Optional<List<String>> sitesWithoutMasks(Attendance attendance) {

@@ -109,6 +109,10 @@ public record SiteVersion(List<String> capabilities) {
           new Need(Caller.TABLES_3, OlderTables.LINK, OlderTables::hasLink),
           new Need(Caller.TABLES_3, "analysis.trees.non-negative", AnalysisProgram::cutsAtZero),
           new Need(Caller.TABLES_3, "privacy.least-cell", Trait.POOLED_CELLS::holdsFor),
+          new Need(
+              Caller.TABLES_4,
+              "a feature's tails, and a table's data.patient-ids",
+              OlderTables::needVersion4),
           new Need(Caller.NOISY_HEADS, "local.head: noisy", Exchanges::areNoisy),
           new Need(
               Caller.NOISY_HEADS_2, "a safe form of privacy.shared-noise", Exchanges::shareNoise),
@@ -206,7 +210,7 @@ public record SiteVersion(List<String> capabilities) {
 
   private static boolean statesImageKeys(JobSpec job) {
     VisionRules vision = job.finetunesOnImages() ? job.model().base().vision() : null;
-    return job.data().patientIds() != null
+    return (job.data().patientIds() != null && !OlderTables.needVersion4(job))
         || (vision != null && (vision.wholeImage() != null || vision.window() != null));
   }
 

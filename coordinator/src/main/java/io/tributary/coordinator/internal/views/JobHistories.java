@@ -264,6 +264,11 @@ public final class JobHistories {
       values.put("answer_accuracy", scored.rightAnswers().share());
     }
     RoundRecord.Privacy noisy = scored.privacy();
+    if (noisy != null && noisy.auc() != null) {
+      values.put("roc_auc", noisy.auc());
+      values.put("roc_auc_lower_95", noisy.aucInterval().lower());
+      values.put("roc_auc_upper_95", noisy.aucInterval().upper());
+    }
     if (noisy != null && noisy.value() != null) {
       String name = noisy.metric().replace('-', '_');
       values.put(name, noisy.value());

@@ -182,7 +182,12 @@ public final class ColumnFindings {
     return withUnknown.isEnough() || isMisread();
   }
 
-  /** The same for missing values. */
+  /** Whether a job that is not refused loses the rows of so many persons by this column. */
+  public boolean dropsMany() {
+    return (dropped > 0 && manyHaveGaps()) || (feature.unseen() == null && withUnknown.isEnough());
+  }
+
+  /** Whether so many persons have a missing value that it may be told. */
   public boolean manyHaveGaps() {
     return withGap.isEnough();
   }

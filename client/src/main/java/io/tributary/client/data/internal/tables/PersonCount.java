@@ -12,6 +12,8 @@ public final class PersonCount {
   private final int leastCell;
   private final Set<Long> named = new HashSet<>();
   private int rows;
+  private int runs;
+  private long last;
   private boolean enoughInAll;
 
   public PersonCount(int leastCell) {
@@ -29,6 +31,8 @@ public final class PersonCount {
    */
   public void add(long person) {
     rows++;
+    runs += person != 0 && person != last ? 1 : 0;
+    last = person;
     if (person != 0 && named.size() < leastCell) {
       named.add(person);
     }
@@ -58,6 +62,11 @@ public final class PersonCount {
       return leastCell;
     }
     return rows == 0 ? 0 : Math.max(1, Math.min(leastCell, named.size()));
+  }
+
+  /** Counts beyond the least cell too. Each person's rows must have come together. */
+  public int allPersons() {
+    return rows == 0 ? 0 : Math.max(1, runs);
   }
 
   public boolean isSmall() {

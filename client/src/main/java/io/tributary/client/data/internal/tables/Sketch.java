@@ -34,6 +34,11 @@ public record Sketch(long digest, List<Integer> counts) {
     return digest == other.digest ? 0 : Math.max(1, Math.max(surplus(other), other.surplus(this)));
   }
 
+  /** Returns the number of elements. */
+  public long size() {
+    return counts.stream().mapToLong(count -> count).sum();
+  }
+
   /** Whether it has so few values that an unrelated column may have the same counts by chance. */
   public boolean hasFewValues() {
     return counts.stream().filter(count -> count > 0).count() <= MAX_FEW_VALUES;

@@ -8,6 +8,7 @@ import io.tributary.common.wire.SiteCheck;
 import io.tributary.training.table.ScaledRows;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -35,6 +36,8 @@ public final class CoarseRows {
   private final int[] kept;
   private final List<Integer> ownPersons = new ArrayList<>(); // by cell
   private final List<RareCells> columns;
+  private final int[] summed; // the kept rows, but for those that merging would misstate
+  private final List<RareCells> ofSummed;
 
   /** Counts the persons of the rows. A least cell of 1 changes none. */
   public CoarseRows(TableConfig model, ScaledRows all, IntToLongFunction persons, int leastCell) {
@@ -64,14 +67,17 @@ public final class CoarseRows {
       everyone.hasEnoughInAll();
     }
     PersonCount[] counts = PersonCount.forCells(classes == null ? 0 : classes.size(), leastCell);
-    for (int i = 0; classes != null && leastCell > 1 && i < labels.length; i++) {
+    for (int i :
+        classes != null && leastCell > 1
+            ? byPerson(IntStream.range(0, labels.length))
+            : new int[0]) {
       all.source().read(i, row);
       labels[i] = (int) row[model.inputs()];
       counts[labels[i]].add(persons.applyAsLong(i));
     }
     Consumer<PersonCount> pool =
         cell -> {
-          ownPersons.add(cell.persons());
+          ownPersons.add(cell.allPersons());
           if (!enoughInAll.isEmpty() && enoughInAll.get(ownPersons.size() - 1)) {
             cell.hasEnoughInAll();
           }
@@ -82,21 +88,64 @@ public final class CoarseRows {
     }
     classesLeft = (int) Stream.of(counts).filter(PersonCount::isEnough).count();
     kept = IntStream.range(0, labels.length).filter(i -> !smallClasses.get(labels[i])).toArray();
-    columns =
-        leastCell == 1
-            ? List.of()
-            : model.features().stream().map(feature -> RareCells.of(feature, leastCell)).toList();
-    for (int i = 0; !columns.isEmpty() && i < kept.length; i++) {
-      all.source().read(kept[i], row);
-      for (int f = 0; f < columns.size(); f++) {
-        columns.get(f).count(row[f], persons.applyAsLong(kept[i]));
-      }
-    }
-    columns.stream().flatMap(RareCells::cells).forEachOrdered(pool);
-    columns.forEach(RareCells::settle);
+    columns = counted(kept, pool);
+    // Leaving rows out could make a cell of the totals small, which no site would notice.
+    summed = classes == null && enoughInAll.isEmpty() ? withoutMisstated() : kept;
+    ofSummed = summed.length == kept.length ? columns : counted(summed, cell -> {});
   }
 
-  /** Returns this site's persons in each cell, counted up to the least cell. */
+  private int[] byPerson(IntStream rows) {
+    return rows.boxed()
+        .sorted(Comparator.comparingLong(persons::applyAsLong))
+        .mapToInt(Integer::intValue)
+        .toArray();
+  }
+
+  private List<RareCells> counted(int[] rows, Consumer<PersonCount> beforeSettling) {
+    if (leastCell == 1) {
+      return List.of();
+    }
+    List<RareCells> cells =
+        model.features().stream().map(feature -> RareCells.of(feature, leastCell)).toList();
+    float[] row = new float[model.inputs() + 1];
+    for (int i : byPerson(IntStream.of(rows))) {
+      all.source().read(i, row);
+      for (int f = 0; f < cells.size(); f++) {
+        cells.get(f).count(row[f], persons.applyAsLong(i));
+      }
+    }
+    cells.stream().flatMap(RareCells::cells).forEachOrdered(beforeSettling);
+    cells.forEach(RareCells::settle);
+    return cells;
+  }
+
+  /**
+   * A number has no bound, so the costs of one grave patient would go to the ordinary ones that he
+   * is merged with. A site that would lose most of its rows merges them all the same.
+   */
+  private int[] withoutMisstated() {
+    int[] merging = merging().toArray();
+    float[] row = new float[model.inputs() + 1];
+    int[] left =
+        IntStream.of(kept)
+            .filter(
+                i -> {
+                  all.source().read(i, row);
+                  return IntStream.of(merging).noneMatch(f -> columns.get(f).misstates(row[f]));
+                })
+            .toArray();
+    PersonCount remaining = new PersonCount(leastCell);
+    IntStream.of(left).mapToLong(persons).forEach(remaining::add);
+    return remaining.isEnough() && 2 * left.length >= kept.length ? left : kept;
+  }
+
+  private IntStream merging() {
+    return IntStream.range(0, columns.size()).filter(f -> columns.get(f).merges());
+  }
+
+  /**
+   * Returns this site's persons in each cell. A capped count would be known, and so hide nothing.
+   */
   long[] counts() {
     return ownPersons.stream().mapToLong(count -> count).toArray();
   }
@@ -104,11 +153,11 @@ public final class CoarseRows {
   /** Returns the rows without those of small classes, and with their rare cells merged. */
   public ScaledRows rows() {
     return new ScaledRows(
-        kept.length,
+        summed.length,
         (index, into) -> {
-          all.source().read(kept[index], into);
-          for (int f = 0; f < columns.size(); f++) {
-            into[f] = columns.get(f).merged(into[f]);
+          all.source().read(summed[index], into);
+          for (int f = 0; f < ofSummed.size(); f++) {
+            into[f] = ofSummed.get(f).merged(into[f]);
           }
         });
   }
@@ -143,8 +192,7 @@ public final class CoarseRows {
   public List<String> widelyMerged() {
     PersonCount[] changed =
         PersonCount.forCells(columns.size(), Math.max(leastCell, SiteCheck.LEAST_COUNT));
-    int[] merging =
-        IntStream.range(0, columns.size()).filter(f -> columns.get(f).merges()).toArray();
+    int[] merging = merging().toArray();
     float[] row = new float[model.inputs() + 1];
     for (int i : kept) {
       all.source().read(i, row);
@@ -164,8 +212,7 @@ public final class CoarseRows {
    * Names the categories with a merged value, which loses its effect. It is for the data's owner.
    */
   public List<String> mergedCategories() {
-    return IntStream.range(0, columns.size())
-        .filter(f -> columns.get(f).merges())
+    return merging()
         .mapToObj(model.features()::get)
         .filter(Feature::categorical)
         .map(Feature::name)
@@ -179,11 +226,7 @@ public final class CoarseRows {
 
   /** Says what is left out and merged, for the site's own eyes. */
   public Optional<String> summary() {
-    List<String> merged =
-        IntStream.range(0, columns.size())
-            .filter(f -> columns.get(f).merges())
-            .mapToObj(f -> model.features().get(f).name())
-            .toList();
+    List<String> merged = merging().mapToObj(f -> model.features().get(f).name()).toList();
     String classes =
         smallClasses.isEmpty()
             ? ""
@@ -197,7 +240,11 @@ public final class CoarseRows {
             ? ""
             : MERGE
                 + DataErrors.shown(merged)
-                + " with commoner ones, such as an extreme number with a less extreme one";
+                + " with commoner ones, such as an extreme number with a less extreme one"
+                + (summed.length == kept.length
+                    ? ""
+                    : ". They leave out %d rows, whose labels would go to quite other values"
+                        .formatted(kept.length - summed.length));
     return classes.isEmpty() && cells.isEmpty()
         ? Optional.empty()
         : Optional.of(

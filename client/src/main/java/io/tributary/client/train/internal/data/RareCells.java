@@ -41,6 +41,9 @@ abstract sealed class RareCells {
   /** Returns what a row has in place of its value. */
   abstract float merged(float value);
 
+  /** Whether its merged value says something else of a row, and not only less. */
+  abstract boolean misstates(float value);
+
   /** Rare values count as unseen, or as the commonest value if even all of them are few. */
   private static final class OfCategory extends RareCells {
     private final PersonCount[] counts;
@@ -89,6 +92,11 @@ abstract sealed class RareCells {
     @Override
     float merged(float value) {
       return counts[(int) value].isSmall() ? (float) target : value;
+    }
+
+    @Override
+    boolean misstates(float value) {
+      return target != unseen && merged(value) != value;
     }
   }
 
@@ -143,6 +151,11 @@ abstract sealed class RareCells {
     @Override
     float merged(float value) {
       return merges() ? usual : value;
+    }
+
+    @Override
+    boolean misstates(float value) {
+      return merged(value) != value;
     }
   }
 
@@ -216,6 +229,13 @@ abstract sealed class RareCells {
     @Override
     boolean merges() {
       return cells().anyMatch(PersonCount::isSmall);
+    }
+
+    @Override
+    boolean misstates(float value) {
+      return value != Pieces.MISSING
+          && merged(value) != value
+          && Math.abs(value - clipped(value)) > (knots[knots.length - 1] - knots[0]) / 4;
     }
 
     @Override

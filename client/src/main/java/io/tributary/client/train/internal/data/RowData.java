@@ -182,7 +182,10 @@ public class RowData extends Dataset {
         examples.config(),
         data.noisy(examples.training(), job),
         data.noisy(examples.heldOut(), job),
-        index -> table().person(examples.trainingRow(index)));
+        index ->
+            job.data().patientIds() == null
+                ? table().person(examples.trainingRow(index))
+                : table().patient(examples.trainingRow(index)));
   }
 
   @Override

@@ -10,6 +10,7 @@ import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.TableConfig;
+import io.tributary.common.older.OlderTables;
 import java.text.Normalizer;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -86,7 +87,8 @@ public final class SiteValues {
   }
 
   /**
-   * Gives a job the values that sites added to its first model, and drops a link that they lacked.
+   * Gives a job the values that sites added to its first model, and drops the link and the tails
+   * that they lacked.
    */
   public static JobSpec asIn(ModelConfig start, JobSpec job) {
     if (!(start instanceof TableConfig table)
@@ -99,6 +101,9 @@ public final class SiteValues {
         .filter(Feature::categorical)
         .forEach(column -> values.put(column.name(), column.values()));
     JobSpec grown = added(job, values);
+    if (table.features().stream().allMatch(feature -> feature.tails() == null)) {
+      grown = OlderTables.withoutTails(grown);
+    }
     if (table.label().link() == null) {
       grown =
           Kinds.with(

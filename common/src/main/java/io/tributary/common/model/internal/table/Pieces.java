@@ -14,7 +14,8 @@ import org.jspecify.annotations.NullMarked;
  *
  * A ramp rises from 0 at one knot to 1 at the next. A tail is d / (d + span) at a distance d beyond
  * the outer knot, where the span is the distance between the outer knots. It serves the sites whose
- * numbers lie beyond those that the job was drafted from.
+ * numbers lie beyond those that the job was drafted from. With {@code tails: log} it is ln(1 + d /
+ * span), which has no bound.
  */
 @NullMarked
 public final class Pieces {
@@ -23,6 +24,7 @@ public final class Pieces {
 
   private final float[] knots;
   private final float gap; // NaN without one
+  private final boolean logTails;
 
   public Pieces(Feature feature) {
     List<Double> stated = feature.knots();
@@ -31,6 +33,7 @@ public final class Pieces {
       knots[i] = stated.get(i).floatValue();
     }
     gap = feature.gap() == null ? Float.NaN : Float.parseFloat(feature.gap());
+    logTails = feature.tails() == Feature.Tails.LOG;
   }
 
   /** Writes the inputs for a number, beginning at a place. */
@@ -49,6 +52,12 @@ public final class Pieces {
   }
 
   private float tail(float distance) {
-    return distance > 0 ? distance / (distance + (knots[knots.length - 1] - knots[0])) : 0;
+    if (!(distance > 0)) {
+      return 0;
+    }
+    float span = knots[knots.length - 1] - knots[0];
+    return logTails
+        ? (float) StrictMath.log1p((double) distance / span)
+        : distance / (distance + span);
   }
 }
