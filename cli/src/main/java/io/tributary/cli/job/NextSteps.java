@@ -99,7 +99,7 @@ public final class NextSteps {
   static void offerTrees(PrintWriter out, ParseResult asked, Path draft) {
     List<String> words = new ArrayList<>(List.of("job", "new"));
     for (OptionSpec option : asked.matchedOptionsSet()) {
-      if (!List.of("--out", "--name").contains(option.longestName())) {
+      if (!List.of("--out", "--name", "--objective", "--set").contains(option.longestName())) {
         for (String value : option.originalStringValues()) {
           words.addAll(
               option.arity().max() == 0

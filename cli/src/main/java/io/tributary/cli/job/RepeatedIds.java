@@ -6,6 +6,7 @@ import io.tributary.client.data.Table;
 import io.tributary.client.data.cells.Words;
 import io.tributary.client.data.internal.tables.PatientIds;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.random.CounterRandom;
 import java.util.HashSet;
 import java.util.List;
@@ -18,10 +19,12 @@ public final class RepeatedIds {
   private RepeatedIds() {}
 
   /** The warnings about the table of an analysis. */
-  public static List<String> inAnalysis(Table table) {
+  public static List<String> inAnalysis(Table table, AnalysisRules.Method method) {
     return warnings(
         table,
-        "The analysis takes rows for independent patients, so its intervals would be too narrow: keep one row for each");
+        method == AnalysisRules.Method.TREES
+            ? "With data.patient-ids, trees validate on other patients. Their least cell counts rows, so a site with data.person refuses them"
+            : "The analysis takes rows for independent patients, so its intervals would be too narrow: keep one row for each");
   }
 
   /** A warning for each such column, which ends with this advice. It quotes no id. */

@@ -94,7 +94,7 @@ final class TableDraft {
    * sites are then likely to have larger ones, for which a classifier would have no class.
    */
   private boolean isSmallCount() {
-    if (label.distinctNumbers() > MAX_CODES || label.distinctNumbers() < 3 || !label.isWhole()) {
+    if (!mayBeSmallCount()) {
       return false;
     }
     List<Long> rows =
@@ -107,12 +107,20 @@ final class TableDraft {
                 .values());
     long most = Collections.max(rows);
     long top = rows.get(rows.size() - 1);
-    return label.amounts().getMin() >= 0
-        && label.amounts().getMax() - label.amounts().getMin() < 2 * rows.size()
-        && 4 * top < most
+    return 4 * top < most
         && top <= Math.max(FEW_ROWS, columns.rows() / 50)
         && IntStream.range(rows.indexOf(most) + 1, rows.size())
             .allMatch(i -> rows.get(i) <= Math.max(FEW_ROWS, rows.get(i - 1)));
+  }
+
+  private boolean mayBeSmallCount() {
+    int values = label.distinctNumbers();
+    return label.isNumber()
+        && values >= 3
+        && values <= MAX_CODES
+        && label.isWhole()
+        && label.amounts().getMin() >= 0
+        && label.amounts().getMax() - label.amounts().getMin() < 2 * values;
   }
 
   /** Returns the keys of a label that is a number. */
@@ -123,7 +131,7 @@ final class TableDraft {
 
   /** A small count looks symmetric once the numbers of its few highest persons are hidden. */
   private Optional<Label.Link> link() {
-    return new DraftedNumber(label).link().map(kind -> isSmallCount() ? Label.Link.LOG : kind);
+    return new DraftedNumber(label).link().map(kind -> mayBeSmallCount() ? Label.Link.LOG : kind);
   }
 
   boolean repeatsPersons() {
@@ -168,6 +176,12 @@ final class TableDraft {
     columns.missingCodes(label).ifPresent(lines::add);
     if (!predictsNumber()) {
       columns.tellRare(label, label.rare(label.values()), JobDraft.RARE_CLASSES);
+      if (objective == null && mayBeSmallCount() && label.holdsAmounts()) {
+        lines.add(
+            JobDraft.ASSUMED
+                + label.name()
+                + " holds classes; if it is a count, draft again with --objective regression");
+      }
     } else {
       if (objective == null && isSmallCount()) {
         lines.add(

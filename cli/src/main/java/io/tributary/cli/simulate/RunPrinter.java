@@ -68,7 +68,7 @@ final class RunPrinter implements RunListener {
   public SimulationListener begins(SimulationOptions options) {
     JobSpec job = options.job();
     if (job.analysis() != null && options.data() instanceof TableRows rows) {
-      RepeatedIds.inAnalysis(rows.table()).forEach(this::warning);
+      RepeatedIds.inAnalysis(rows.table(), job.analysis().method()).forEach(this::warning);
     }
     if (job.data().features() != null
         && options.data() instanceof TableRows rows

@@ -68,6 +68,7 @@ class OpenedTotalsTest extends Consortium {
   private final Map<String, List<Patient>> patients = new HashMap<>();
   private final Map<String, Stage> stages = new HashMap<>();
   private final Random random = new Random(4);
+  private String keys = "round: {quorum: 3}, privacy: {masked: true, least-cell: 10},";
   private boolean strict;
   private boolean onlyDIsStrict;
 
@@ -121,11 +122,11 @@ class OpenedTotalsTest extends Consortium {
     submit(
         JobFiles.fromYaml(
             """
-            {name: %s, sites: [%s], round: {quorum: 3}, privacy: {masked: true, least-cell: 10},
+            {name: %s, sites: [%s], %s
              model: {preset: logistic-regression}, data: {label: {name: died, classes: ['no', 'yes']},
              features: [{name: age, range: [0, 100]}, {name: creatinine, range: [0, 200]}]}}
             """
-                .formatted(name, sites),
+                .formatted(name, sites, keys),
             directory,
             "the job"),
         4);
@@ -248,6 +249,18 @@ class OpenedTotalsTest extends Consortium {
     start("d");
     completes("job");
     assertThat(trainedBy("job")).containsExactly("a", "b", "c", "d");
+  }
+
+  @Test
+  void aDraftThatThePlanMasksCanBeRepeated() {
+    strict = true;
+    keys = "";
+    for (String name : List.of("first", "again")) {
+      submit(name, "a, b, c, d");
+      completes(name);
+      assertThat(row().spec().privacy().leastCell()).isEqualTo(LEAST_CELL);
+    }
+    assertThat(logged()).doesNotContain("differ");
   }
 
   private List<Total> totalsOfAFirstJob(String name) throws IOException {

@@ -14,6 +14,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /** The exact sums that one job asks of a table. Their rows are sketched when first needed. */
 @NullMarked
@@ -54,9 +55,15 @@ public final class ExactRelease {
     return ofSolving(job, policy, source, UsedRows.UNKNOWN_SITES);
   }
 
-  /** The same with the sites whose totals a solve with pooled cells opens. */
+  /**
+   * The same with the sites in its totals. A plan asks about forms of a job that will never run, so
+   * only a task knows them.
+   */
   static Optional<ExactRelease> ofSolving(
-      JobSpec job, SitePolicy policy, Function<JobSpec, Optional<SiteData>> source, long sites) {
+      JobSpec job,
+      SitePolicy policy,
+      Function<JobSpec, Optional<SiteData>> source,
+      @Nullable Long sites) {
     if (!Trait.EXACT_TABLE_MODEL.holdsFor(job)) {
       return Optional.empty();
     }
@@ -88,7 +95,7 @@ public final class ExactRelease {
                         .of(examples, job.seed(), smallestCell(job, policy)),
                     null,
                     job.dataset(),
-                    Trait.POOLED_CELLS.holdsFor(job) ? sites : null)));
+                    sites)));
   }
 
   /** Only in the totals of all sites can a smaller class or value have sums of its own. */

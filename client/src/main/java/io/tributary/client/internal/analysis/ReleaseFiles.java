@@ -66,6 +66,11 @@ record ReleaseFiles(Path directory) {
     }
   }
 
+  /** The same for a check, which does not know the sites of a solve. */
+  boolean hasBegun(String run, UsedRows rows) {
+    return has(run, rows) || has(run, rows.ofOneSite());
+  }
+
   void keep(String run, UsedRows rows) throws IOException {
     DurableFiles.createOwnerOnlyDirectories(directory);
     SiteHome.requireRoom(directory, "sketches", "*");

@@ -123,7 +123,7 @@ public final class ReleaseGate {
   public void check(@Nullable String run, ExactRelease release) {
     if (files != null
         && release.refusesSimilarRows()
-        && (run == null || !files.has(run, release.rows()))) {
+        && (run == null || !files.hasBegun(run, release.rows()))) {
       compare(run, release);
     }
   }
@@ -150,11 +150,9 @@ public final class ReleaseGate {
           order.stage().kind() == Stage.Kind.ROLL_CALL
               ? UsedRows.UNKNOWN_SITES
               : order.stage().pool().seed();
-      boolean leaves =
-          Trait.POOLED_CELLS.holdsFor(job)
-              ? sites != UsedRows.UNKNOWN_SITES
-              : order.id().round() > 0;
-      ExactRelease.ofSolving(job, policy, planned, sites)
+      boolean pooled = Trait.POOLED_CELLS.holdsFor(job);
+      boolean leaves = pooled ? sites != UsedRows.UNKNOWN_SITES : order.id().round() > 0;
+      ExactRelease.ofSolving(job, policy, planned, pooled ? sites : null)
           .ifPresent(release -> admit(order.id().runId(), sites, release, leaves));
     }
   }

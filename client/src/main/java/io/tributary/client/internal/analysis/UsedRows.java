@@ -37,7 +37,7 @@ record UsedRows(
     @Nullable String curve,
     @Nullable String dataset,
     @Nullable Long sites) {
-  /** The sites of a solve with pooled cells before its roll call. */
+  /** The sites of a solve that is only asked about, or whose roll call is still to come. */
   static final long UNKNOWN_SITES = 0;
 
   /** Begins the name of the rows with one class or value. */
@@ -115,6 +115,10 @@ record UsedRows(
     Map<String, RowSet> all = new TreeMap<>(sets);
     all.putAll(cells);
     return new UsedRows(all, curve, name, sites);
+  }
+
+  UsedRows ofOneSite() {
+    return new UsedRows(sets, curve, dataset, null);
   }
 
   private boolean isOfSolve() {
@@ -284,10 +288,7 @@ record UsedRows(
 
   /** This site's unchanged part cancels out of two totals, and leaves that of the other sites. */
   private Optional<String> differenceInSites(UsedRows earlier) {
-    boolean differ =
-        sites != null && sites == UNKNOWN_SITES
-            ? earlier.sites == null
-            : !Objects.equals(sites, earlier.sites);
+    boolean differ = !Objects.equals(sites, UNKNOWN_SITES) && !Objects.equals(sites, earlier.sites);
     return differ && isOfSolve() && earlier.isOfSolve() && hasASetOf(earlier)
         ? Optional.of(
             "it has other sites or another seed, so a small site's rows may be all that its sums differ by from those")
