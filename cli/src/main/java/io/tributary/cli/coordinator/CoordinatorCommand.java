@@ -27,6 +27,7 @@ import io.tributary.common.time.Durations;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.CoordinatorProcess;
 import io.tributary.coordinator.CoordinatorServer;
+import io.tributary.coordinator.internal.results.EndedJob;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.DataCoverage;
 import io.tributary.coordinator.job.JobSummary;
@@ -173,7 +174,7 @@ final class CoordinatorCommand extends Noun {
               return;
             }
             report.ifPresent(found -> text.printf("%s%n%n", found.text()));
-            printEnd(text, spelled.orElseThrow(), summary.get());
+            printEnd(text, spelled.orElseThrow(), summary.get(), Path.of(coordinator.home()));
             if (spelled.orElseThrow().analysis() != null) {
               NextSteps.afterAnalysis(text, summary.get(), config);
             } else if (!spelled.orElseThrow().asksStatistics()) {
@@ -195,16 +196,16 @@ final class CoordinatorCommand extends Noun {
                   .thenCombine(server.presence(), line::remote));
     }
 
-    private static void printEnd(PrintWriter out, JobSpec job, JobSummary summary) {
+    private static void printEnd(PrintWriter out, JobSpec job, JobSummary summary, Path home) {
       if (summary.modelDigest() != null && job.analysis() == null) {
         out.printf("model %s%n", summary.modelDigest());
       }
       out.println("The job ran for " + Durations.ofSeconds(summary.seconds()) + ".");
       RunEnding ending = new RunEnding();
       ending.outcome(summary.job(), summary.outcome(), summary.rounds(), summary.reason());
-      ending.scores(
-          job, summary.heldOutLossInitial(), summary.heldOutLossFinal(), summary.scores());
-      ending.remark(summary.remark());
+      EndedJob ended = EndedJob.in(home, summary.job());
+      ending.scores(ended.result());
+      ending.add(ended.notes());
       ending.print(out, "`job show " + summary.job() + "`");
     }
   }

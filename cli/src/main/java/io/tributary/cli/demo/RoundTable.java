@@ -2,10 +2,10 @@ package io.tributary.cli.demo;
 
 import io.tributary.cli.progress.Screen;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.Scores;
-import io.tributary.coordinator.internal.views.ShownLoss;
+import io.tributary.coordinator.internal.results.Measure;
+import io.tributary.coordinator.internal.results.Round;
+import io.tributary.coordinator.internal.results.RoundsTable;
 import io.tributary.coordinator.job.RoundRecord;
-import io.tributary.coordinator.job.ShownRound;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,12 +15,12 @@ import java.util.function.IntPredicate;
 /** The demo's table: a line a finished round. */
 final class RoundTable {
   private static final double LN_2 = StrictMath.log(2);
-  private static final double MEGA = 1e6;
 
   private final PrintWriter out;
   private final String unit;
   private final JobSpec job;
   private final IntPredicate tooWide;
+  private final RoundsTable table;
   private int lastRound = -1;
   private int lastAttempt;
 
@@ -38,21 +38,25 @@ final class RoundTable {
     this.job = job;
     this.unit = unit;
     this.out = out;
+    table =
+        new RoundsTable(job)
+            .add(
+                "updates",
+                "  %7s",
+                round ->
+                    round.record().sites().isEmpty()
+                        ? "-"
+                        : round.updates() + "/" + round.record().sites().size())
+            .loss("  %7s", 3);
+    if (unit.equals("byte")) { // models of bytes are usually compared in bits
+      table.add("in bits", "%9s", RoundTable::bits);
+    }
+    table.megabytes("  %7s").seconds("  %7s", 1).scores();
   }
 
   void header() {
     line("The loss is per %s, on the sites' validation data. Lower is better.", unit);
-    line(
-        "%5s  %7s  %7s%s  %7s  %7s  %7s%s  %s",
-        "round",
-        "updates",
-        "loss",
-        bits("in bits"),
-        "MB up",
-        "MB down",
-        "seconds",
-        ShownLoss.isNoisy(job) ? "" : Scores.heads(job.objective()),
-        "dropped");
+    line("%s  dropped", table.head());
   }
 
   /** Prints the records that have come since the last call, by round and attempt. */
@@ -60,7 +64,7 @@ final class RoundTable {
     for (RoundRecord record : history) {
       boolean later = record.round() == lastRound && record.attempt() > lastAttempt;
       if (record.round() > lastRound || later) {
-        record(record);
+        row(new Round(job, record));
         lastRound = record.round();
         lastAttempt = record.attempt();
       }
@@ -72,22 +76,9 @@ final class RoundTable {
     line("       %s", text);
   }
 
-  private void record(RoundRecord record) {
-    long folded = record.sites().stream().filter(site -> site.state().equals("folded")).count();
-    Double nats = ShownLoss.of(job, record);
-    String numbers =
-        String.format(
-            Locale.ROOT,
-            "%5s  %7s  %7s%s  %7.1f  %7.1f  %7.1f%s  ",
-            ShownRound.of(job, record.round(), record.outcome()),
-            record.sites().isEmpty() ? "-" : folded + "/" + record.sites().size(),
-            nats == null ? "-" : String.format(Locale.ROOT, "%.3f", nats),
-            bits(nats == null ? "-" : String.format(Locale.ROOT, "%.3f", nats / LN_2)),
-            record.bytesUp() / MEGA,
-            record.bytesDown() / MEGA,
-            record.seconds(),
-            Scores.cells(nats == null ? null : record.heldOut().scores()));
-    String dropped = dropped(record);
+  private void row(Round round) {
+    String numbers = table.row(round) + "  ";
+    String dropped = dropped(round.record());
     if (!dropped.isEmpty() && tooWide.test(numbers.length() + dropped.length())) {
       line("%s", numbers);
       note(dropped);
@@ -96,9 +87,9 @@ final class RoundTable {
     }
   }
 
-  /** Models of bytes are usually compared in bits. */
-  private String bits(String cell) {
-    return unit.equals("byte") ? "%9s".formatted(cell) : "";
+  private static String bits(Round round) {
+    return RoundsTable.number(
+        round.all().get(Measure.LOSS).map(nats -> nats.value() / LN_2).orElse(null), 3);
   }
 
   private static String dropped(RoundRecord record) {

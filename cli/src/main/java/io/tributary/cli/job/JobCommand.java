@@ -184,8 +184,7 @@ final class JobCommand extends Noun {
     public Integer call() {
       JobDetails job = jobs().job(name == null ? jobs().status().job() : name);
       JobStatus status = job.status();
-      return show(
-          status, status, (out, spec) -> JobTexts.status(out, job, spec, status.modelDigest()));
+      return show(status, status, (out, spec) -> JobTexts.status(out, job, spec));
     }
   }
 

@@ -21,12 +21,12 @@ import io.tributary.coordinator.JobResult;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.SiteView;
 import io.tributary.coordinator.internal.planning.PlanView;
+import io.tributary.coordinator.internal.results.RunResult;
 import io.tributary.coordinator.internal.views.JobResults;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.JobStatus;
-import io.tributary.coordinator.job.PrivateResults;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.io.PrintWriter;
@@ -97,8 +97,7 @@ abstract class JobQuestion extends CoordinatorQuestion {
                 known.lines().forEach(out::println);
               });
           if (ShownLoss.isNoisy(spec)) {
-            ending.remark(
-                PrivateResults.lines(spec, new BestRound(spec, status.history()).kept(false)));
+            ending.add(RunResult.of(spec, status.history()).notes(/* completed= */ true));
           }
           warning.ifPresent(ending::warning);
           last.accept(ending, out);

@@ -72,7 +72,7 @@ final class JobTexts {
     } else if (job.modelDigest() != null) {
       out.printf("model %s in %s%n", job.modelDigest(), job.modelDirectory());
     }
-    status(out, details, spec, job.modelDigest());
+    status(out, details, spec);
     missing(out, job);
   }
 
@@ -109,7 +109,7 @@ final class JobTexts {
     }
     JobSpec scoring = ValidationJob.planned(spec);
     out.println(ExternalValidation.legend(spec));
-    status(out, validation, scoring, validation.job().modelDigest());
+    status(out, validation, scoring);
     missing(out, validation.job());
     if (scoring.protectsRecords()) {
       validation.status().history().stream()
@@ -138,7 +138,7 @@ final class JobTexts {
   }
 
   /** Prints a job's rounds, sites and losses, and the scores of one model at every site. */
-  static void status(PrintWriter out, JobDetails job, JobSpec spec, String modelDigest) {
+  static void status(PrintWriter out, JobDetails job, JobSpec spec) {
     Objective objective = spec.objective();
     JobStatus status = job.status();
     boolean waits = JobViews.state(job.job()) == ShownState.WAITING;
@@ -179,7 +179,7 @@ final class JobTexts {
       return;
     }
     if (!status.history().isEmpty()) {
-      new RoundTexts(out, job, spec).print(modelDigest);
+      new RoundTexts(out, job, spec).print();
     }
   }
 

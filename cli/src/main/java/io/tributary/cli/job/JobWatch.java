@@ -12,10 +12,10 @@ import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.time.Durations;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.internal.results.RunResult;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.internal.views.ScoredSites;
 import io.tributary.coordinator.job.AnswerShares;
-import io.tributary.coordinator.job.JobNote;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.RoundRecord;
 import java.io.PrintWriter;
@@ -24,7 +24,6 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -100,21 +99,11 @@ final class JobWatch {
       ending.outcome(job.job(), state.toString(), job.round(), job.reason());
     }
     if (state == ShownState.COMPLETED) {
-      List<RoundRecord> scored =
-          details.status().history().stream().filter(round -> round.heldOut() != null).toList();
-      Double before =
-          scored.isEmpty() || !scored.get(0).outcome().equals("initial")
-              ? null
-              : scored.get(0).heldOut().loss();
-      scored.stream()
-          .filter(round -> Objects.equals(round.modelDigest(), job.modelDigest()))
-          .reduce((earlier, later) -> later)
-          .map(RoundRecord::heldOut)
-          .ifPresent(
-              kept -> {
-                ending.scores(spec, before, kept.loss(), kept.scores());
-                AnswerShares.of(kept).map(AnswerShares::remark).ifPresent(ending::remark);
-              });
+      RunResult run = RunResult.of(spec, details);
+      ending.scores(run);
+      run.kept()
+          .flatMap(kept -> AnswerShares.of(kept.record().heldOut()))
+          .ifPresent(shares -> ending.add(shares.notes()));
       Optional.ofNullable(job.missingSites())
           .filter(sites -> !sites.isEmpty())
           .ifPresent(
@@ -122,13 +111,7 @@ final class JobWatch {
                   ending.warning(
                       "These sites took no part: " + String.join(", ", sites.keySet()) + "."));
     }
-    for (JobNote note : JobViews.notesIn(details)) {
-      switch (note.kind()) {
-        case WARNING -> ending.warning(note.text());
-        case RESULT -> ending.result(note.text());
-        case PLAN -> ending.note(note.text());
-      }
-    }
+    ending.add(JobViews.notesIn(details));
     return ending;
   }
 

@@ -7,23 +7,23 @@ import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.ScoreWords;
 import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.coordinator.JobDetails;
+import io.tributary.coordinator.internal.results.Round;
+import io.tributary.coordinator.internal.results.RoundsTable;
+import io.tributary.coordinator.internal.results.RunResult;
+import io.tributary.coordinator.internal.results.Scored;
 import io.tributary.coordinator.internal.views.ScoredSites;
-import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.coordinator.job.AnswerShares;
 import io.tributary.coordinator.job.BestRound;
+import io.tributary.coordinator.job.JobNote;
 import io.tributary.coordinator.job.PrivateResults;
 import io.tributary.coordinator.job.RoundRecord;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -33,11 +33,8 @@ import org.jspecify.annotations.Nullable;
 public final class RunEnding {
   private static final int MAX_REPEATED = 5;
 
-  private static final int SHOWN_NAMES = 3;
-
-  /** A list of eight names or more at the end of a warning. */
-  private static final Pattern NAMES =
-      Pattern.compile("(?<=: )((?:[^,:]++, ){7,}+[^,:]+?)(?: and (\\d+) more)?\\.$");
+  /** A warning that is longer has a list of names. */
+  private static final int MAX_WATCHED_CHARACTERS = 400;
 
   private final List<String> results = new ArrayList<>();
   private final List<String> notes = new ArrayList<>();
@@ -50,91 +47,80 @@ public final class RunEnding {
     result("job " + job + " " + outcome + after + (reason == null ? "" : " (" + reason + ")"));
   }
 
-  /** Says how good the model is, by the scores that this job has. */
-  public void scores(
-      JobSpec job, @Nullable Double before, @Nullable Double after, @Nullable Scores scores) {
+  /** Says how good the job's model is. */
+  public void scores(RunResult run) {
+    JobSpec job = run.job();
     String data =
         job.evaluatesOnTest() ? "test" : job.protectsRecords() ? "capped validation" : "validation";
-    if (after != null && job.analysis() == null && !job.asksStatistics()) {
+    Scored after = run.after();
+    if (run.hasScores() && run.kept().isPresent() && after.reason() == null) {
       result(
-          "%s loss (lower is better): %s"
-              .formatted(
-                  data,
-                  before == null || job.rounds() == 0
-                      ? loss(job, after)
-                      : loss(job, before) + " before, " + loss(job, after) + " after"));
+          data
+              + " loss (lower is better): "
+              + run.before()
+                  .map(Round::all)
+                  .filter(before -> before.reason() == null)
+                  .map(before -> loss(before) + " before, " + loss(after) + " after")
+                  .orElse(loss(after)));
     }
-    if (scores != null) {
-      verdict(data, job, scores).forEach(this::result);
+    if (after.scores() != null) {
+      verdict(data, job, after.scores()).forEach(this::result);
     }
   }
 
   /** Returns the verdict on some data, and below it the figures that bear it out. */
   public static List<String> verdict(String data, JobSpec job, Scores scores) {
-    return (data + ": " + ScoreWords.sentence(job, scores).replaceAll("; |, (?=AUC )", "\n  "))
-        .lines()
-        .toList();
+    return (data + ": " + ScoreWords.lines(job, scores)).lines().toList();
   }
 
   /** Says how good the model is at the sites that only validate: at all of them, then at each. */
   public void externalValidation(JobSpec trained, JobDetails validation) {
     JobSpec job = ValidationJob.planned(trained);
-    Optional<RoundRecord> record = validation.status().history().stream().findFirst();
-    RoundRecord.HeldOut all = record.map(RoundRecord::heldOut).orElse(null);
-    if (all == null || all.loss() == null) {
+    Round round = RunResult.of(job, validation).kept().orElse(null);
+    if (round == null || round.all().reason() != null) {
       warning("the external validation has no scores: " + validation.job().reason());
       return;
     }
+    RoundRecord.HeldOut all = round.record().heldOut();
     result(
         "external validation at %s: %s"
-            .formatted(
-                ScoredSites.of(validation.job(), all).names(),
-                scored(job, all.exampleCount(), all.loss(), all.scores())
-                    + AnswerShares.of(all)
-                        .map(shares -> "; answer accuracy " + shares.pooled())
-                        .orElse("")));
-    for (RoundRecord.SiteLoss site : all.sites()) {
-      if (site.loss() == null) {
-        warning(site.site() + " did not validate: " + site.reason());
-      } else if (all.sites().size() > 1) {
-        result(
-            "  %s: %s"
-                .formatted(
-                    site.site(),
-                    scored(job, site.exampleCount(), site.loss(), site.scores())
-                        + AnswerShares.after("; ", site.rightAnswers())));
-      }
-    }
+            .formatted(ScoredSites.of(validation.job(), all).names(), scored(job, round.all())));
+    round
+        .bySite()
+        .forEach(
+            (site, own) -> {
+              if (own.examples() == null) {
+                warning(site + " did not validate: " + own.reason());
+              } else if (all.sites().size() > 1) {
+                result("  " + site + ": " + scored(job, own));
+              }
+            });
     AnswerShares.of(all).ifPresent(shares -> shares.warnings().forEach(this::warning));
     if (job.protectsRecords()) {
-      result("  " + PrivateResults.remark(job, record));
+      result("  " + PrivateResults.remark(job, Optional.of(round.record())));
     }
   }
 
-  private static String scored(JobSpec job, long examples, double loss, @Nullable Scores scores) {
-    return "%d %s, loss %s%s"
+  private static String scored(JobSpec job, Scored scored) {
+    return "%d %s, loss %s%s%s"
         .formatted(
-            examples,
+            scored.examples(),
             ScoreWords.unit(job),
-            loss(job, loss),
-            scores == null ? "" : "; " + ScoreWords.sentence(job, scores));
+            loss(scored),
+            scored.scores() == null ? "" : "; " + ScoreWords.sentence(job, scored.scores()),
+            RoundsTable.counts(job, scored, "; "));
   }
 
-  private static String loss(JobSpec job, double loss) {
-    return ShownLoss.of(job, loss) == null
-        ? "hidden by noise"
-        : String.format(Locale.ROOT, "%.4f", loss);
+  private static String loss(Scored scored) {
+    return scored.loss() == null ? "hidden by noise" : RoundsTable.number(scored.loss(), 4);
   }
 
-  /** Takes the remark of a job's summary, in which each warning has a line. */
-  public void remark(@Nullable String remark) {
-    for (String line : Objects.toString(remark, "").lines().toList()) {
-      if (line.startsWith(BestRound.WARNING)) {
-        warning(line.substring(BestRound.WARNING.length()));
-      } else if (line.startsWith(BestRound.NOTE)) {
-        note(line.substring(BestRound.NOTE.length()));
-      } else {
-        result(line);
+  public void add(List<JobNote> more) {
+    for (JobNote note : more) {
+      switch (note.kind()) {
+        case WARNING -> warning(note.text());
+        case RESULT -> note.text().lines().forEach(this::result);
+        case PLAN -> note(note.text());
       }
     }
   }
@@ -182,24 +168,10 @@ public final class RunEnding {
   }
 
   void printBriefly(PrintWriter out, String elsewhere) {
-    print(out, results, RunEnding::withFewNames);
+    print(out, results, warning -> OneLine.of(warning, MAX_WATCHED_CHARACTERS));
     if (!notes.isEmpty()) {
       out.println("For notes on how to read this, see " + elsewhere + ".");
     }
-  }
-
-  private static String withFewNames(String warning) {
-    Matcher list = NAMES.matcher(warning);
-    if (!list.find()) {
-      return warning;
-    }
-    List<String> names = List.of(list.group(1).split(", ", -1));
-    long unnamed = list.group(2) == null ? 0 : Long.parseLong(list.group(2));
-    return "%s%s and %s more."
-        .formatted(
-            warning.substring(0, list.start()),
-            String.join(", ", names.subList(0, SHOWN_NAMES)),
-            names.size() - SHOWN_NAMES + unnamed);
   }
 
   private void print(PrintWriter out, List<String> first, UnaryOperator<String> shown) {

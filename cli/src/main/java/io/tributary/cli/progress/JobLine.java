@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -159,9 +160,7 @@ public final class JobLine {
     if (status.waiting() != null) {
       return where
           + " "
-          + (status.reason() != null && status.reason().startsWith("waits for")
-              ? status.reason()
-              : waits(status.waiting()))
+          + Objects.requireNonNullElseGet(status.reason(), () -> waits(status.waiting()))
           + endOfWait(status.waiting());
     }
     List<String> atWork = atWork(status);

@@ -9,14 +9,15 @@ import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Table;
 import io.tributary.common.base.JobMethod;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.history.DpSgd;
 import io.tributary.common.history.ModelHistory;
+import io.tributary.common.history.ModelPrivacy;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.ScoreWords;
 import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.model.TuningRules;
 import io.tributary.common.program.Trait;
-import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.coordinator.job.AnswerShares;
 import io.tributary.simulation.run.RunListener;
 import io.tributary.simulation.run.RunOutcome;
@@ -82,13 +83,13 @@ final class RunPrinter implements RunListener {
         options.data() instanceof TextRecords texts && texts.areConversations()
             ? "conversations"
             : options.data().unit();
-    display = new SimulationDisplay(out, job.rounds() * share(options), unit, job.objective());
-    display.tokenAccuracy(
-        job.countsRightTokens() || (ScoreWords.countsTokens(job) && job.evaluatesOnTest()));
-    display.narrow(Screen.isNarrowerThan(SimulationDisplay.WIDEST_ROW));
-    display.namesRoundsOf(job);
-    display.onTest(job.evaluatesOnTest());
-    display.noisyLoss(ShownLoss.isNoisy(job));
+    display =
+        new SimulationDisplay(
+            out,
+            job.rounds() * share(options),
+            unit,
+            job,
+            Screen.isNarrowerThan(SimulationDisplay.WIDEST_ROW));
     if (job.finetunesOnImages()
         && !Trait.ENCODES_RECORDS.holdsFor(job)
         && job.data().augment() == null
@@ -129,8 +130,7 @@ final class RunPrinter implements RunListener {
               : "Under a real site's default policy, %s of the sites would refuse this job; the first warnings say why."
                   .formatted(outcome.refusals().size()));
     } else {
-      ending.scores(job, result.initialLoss(), result.finalLoss(), result.scores());
-      ending.remark(result.remark());
+      display.addTo(ending, result);
     }
     if (outcome.test() != null && !job.evaluatesOnTest()) {
       Scores scores = outcome.test().scores();
@@ -154,8 +154,12 @@ final class RunPrinter implements RunListener {
   }
 
   private static List<String> privacyInBrief(ModelHistory history) {
-    String line = OneLine.of(history.privacy().line(), Integer.MAX_VALUE);
-    return List.of(line.replaceFirst("\\. .*", ". The report says more, also on its limits."));
+    ModelPrivacy privacy = history.privacy();
+    return List.of(
+        privacy.status() == ModelPrivacy.Status.PRIVATE
+            ? "private: %s for each record. The report says more, also on its limits."
+                .formatted(DpSgd.text(privacy.epsilon(), privacy.delta()))
+            : OneLine.of(privacy.line(), Integer.MAX_VALUE));
   }
 
   private static List<String> details(RunOutcome outcome, boolean brief) {

@@ -1,37 +1,35 @@
 package io.tributary.cli.simulate;
 
+import io.tributary.cli.job.RunEnding;
 import io.tributary.cli.progress.Activity;
 import io.tributary.cli.progress.TimeLeft;
-import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
-import io.tributary.common.job.Scores;
 import io.tributary.common.time.Durations;
-import io.tributary.coordinator.job.AnswerShares;
+import io.tributary.coordinator.internal.results.Round;
+import io.tributary.coordinator.internal.results.RoundsTable;
+import io.tributary.coordinator.internal.results.RunResult;
+import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.coordinator.job.BestRound;
-import io.tributary.coordinator.job.ShownRound;
+import io.tributary.coordinator.job.JobNote;
+import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.simulation.virtual.Deal;
 import io.tributary.simulation.virtual.RoundLine;
 import io.tributary.simulation.virtual.SimulationListener;
 import io.tributary.simulation.virtual.SimulationResult;
 import java.io.PrintWriter;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Shows a simulation to people: a line for each round as it comes, and how far the rest is. */
 public final class SimulationDisplay implements SimulationListener, Supplier<Activity> {
-  private static final String COLUMNS = "%5s  %-9s %13s %8s %5s %9s %8s";
-
-  /** With the five scores of a classifier, these fill 80 columns. */
-  private static final String FEW_COLUMNS = "%5s %7s %8s %7s";
-
   /** The width of all columns with five scores. */
   static final int WIDEST_ROW = 114;
 
@@ -46,11 +44,10 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
   private final LongAdder steps = new LongAdder();
   private final LongAdder tasks = new LongAdder();
   private final SolveProgress solve = new SolveProgress();
-  private Function<RoundLine, String> roundName = line -> Integer.toString(line.round());
-  private boolean onTest;
-  private boolean noisyLoss;
-  private boolean tokenAccuracy;
-  private boolean narrow;
+  private final JobSpec job;
+  private final RoundsTable table;
+  private final List<RoundRecord> records = new ArrayList<>();
+  private List<JobNote> notes = List.of();
   private boolean resumed;
   private volatile boolean encodesOnce;
   private volatile int sites;
@@ -64,39 +61,34 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
    * A display.
    *
    * @param rounds how many, times the share of the sites that each asks
+   * @param narrow whether it leaves the outcome and the missing sites to the report, so that five
+   *     scores fit into 80 columns
    */
-  public SimulationDisplay(PrintWriter out, double rounds, String unit, Objective objective) {
+  SimulationDisplay(PrintWriter out, double rounds, String unit, JobSpec job, boolean narrow) {
     this.unit = unit;
-    this.objective = objective;
+    this.job = job;
+    this.objective = job.objective();
     this.out = out;
     this.rounds = rounds;
-  }
-
-  /** Says whether the job is judged on test data. */
-  public void onTest(boolean judged) {
-    onTest = judged;
-  }
-
-  void tokenAccuracy(boolean counted) {
-    tokenAccuracy = counted;
-  }
-
-  /** Leaves the outcome and the reasons for missing sites to the report. */
-  void narrow(boolean few) {
-    narrow = few;
-  }
-
-  void namesRoundsOf(JobSpec job) {
-    roundName = line -> ShownRound.of(job, line.round(), line.outcome());
-  }
-
-  void noisyLoss(boolean noisy) {
-    noisyLoss = noisy;
-  }
-
-  /** A site reports 0 if noise takes its loss below that, which would read as a perfect model. */
-  private boolean isClamped(Double loss) {
-    return noisyLoss && loss != null && loss == 0;
+    table = new RoundsTable(job);
+    if (narrow) {
+      table
+          .updates("updates", " %7s")
+          .add(
+              "loss",
+              " %8s",
+              round -> round.isAborted() ? "aborted" : RoundsTable.number(round.all().loss(), 4))
+          .seconds(" %7s", 2);
+    } else {
+      table
+          .outcome("  %-9s")
+          .updates("used/selected", " %13s")
+          .sitesThatAre("dropped", " %8s")
+          .sitesThatAre("late", " %5s")
+          .loss(" %9s", 4)
+          .seconds(" %8s", 2);
+    }
+    table.scores().counts();
   }
 
   /** Says that only a head is trained. Then the first round's pace tells nothing of the others. */
@@ -137,17 +129,12 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
     reading.ifPresent(out::println);
     say(
         "Rounds are scored on %s. A lower loss is better.",
-        onTest ? "the test data" : "the sites' validation data");
-    if (objective == Objective.CLASSIFICATION && !noisyLoss) {
+        job.evaluatesOnTest() ? "the test data" : "the sites' validation data");
+    if (objective == Objective.CLASSIFICATION && !ShownLoss.isNoisy(job)) {
       say(
           "\"majority\" is the accuracy of always answering the commonest class, and \"balanced\" the mean recall of the classes.");
     }
-    out.println(
-        (narrow
-                ? FEW_COLUMNS.formatted("round", "updates", "loss", "seconds")
-                : COLUMNS.formatted(
-                    "round", "outcome", "used/selected", "dropped", "late", "loss", "seconds"))
-            + (noisyLoss ? "" : tokenAccuracy ? " token accuracy" : Scores.heads(objective)));
+    out.println(table.head());
   }
 
   @Override
@@ -166,7 +153,8 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
   }
 
   @Override
-  public void round(RoundLine line) {
+  public void round(RoundLine line, RoundRecord record) {
+    records.add(record);
     lastRound = line.round();
     solve.ended();
     if (steps.sum() == 0 && line.outcome().equals("committed")) {
@@ -177,10 +165,7 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
         resumed = true;
         say("The rounds above are from an earlier call, which resumes here.");
       }
-      out.println(
-          row(
-              roundName.apply(line),
-              isClamped(line.heldOutLoss()) ? Kinds.with(line, "held-out-loss", null) : line));
+      out.println(table.row(new Round(job, record, line.wallSeconds())));
     }
   }
 
@@ -224,24 +209,15 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
     return Activity.working("training: step " + done + " of " + allSteps + left);
   }
 
-  String row(String round, RoundLine line) {
-    String updates = line.folded() + "/" + line.selected();
-    String loss = number("%.4f", line.heldOutLoss());
-    String seconds = number("%.2f", line.wallSeconds());
-    return (narrow
-            ? FEW_COLUMNS.formatted(
-                round, updates, line.outcome().equals("aborted") ? "aborted" : loss, seconds)
-            : COLUMNS.formatted(
-                round, line.outcome(), updates, line.dropped(), line.late(), loss, seconds))
-        + (tokenAccuracy
-            ? " %14s"
-                .formatted(number("%.3f", line.scores() == null ? null : line.scores().accuracy()))
-            : Scores.cells(line.scores()))
-        + AnswerShares.after("  ", line.rightAnswers());
+  @Override
+  public void ended(List<JobNote> all) {
+    notes = all;
   }
 
-  private static String number(String format, Double value) {
-    return value == null ? "-" : String.format(Locale.ROOT, format, value);
+  /** Adds the scores of the model that the run has kept, and the notes on it. */
+  void addTo(RunEnding ending, SimulationResult result) {
+    ending.scores(RunResult.of(job, records).keeping(result.modelDigest()));
+    ending.add(notes);
   }
 
   /** Prints as much of a deal as a terminal holds. */
@@ -299,7 +275,9 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
       say(
           "The simulation took %s%s.",
           Durations.ofSeconds(result.wallSeconds()),
-          peak == null ? "" : number(", and at most %.0f MB of memory", peak / 1e6));
+          peak == null
+              ? ""
+              : String.format(Locale.ROOT, ", and at most %.0f MB of memory", peak / 1e6));
     }
   }
 

@@ -58,8 +58,7 @@ class JobTextsTest {
         new PrintWriter(text, true),
         new JobDetails(view, status),
         JobSpec.fromYaml(
-            "{name: job, rounds: 5, model: {preset: gpt-tiny}, local: {learning-rate: 0.01, batch-size: 4, epochs: 1}, round: {cohort: 2}}"),
-        status.modelDigest());
+            "{name: job, rounds: 5, model: {preset: gpt-tiny}, local: {learning-rate: 0.01, batch-size: 4, epochs: 1}, round: {cohort: 2}}"));
     assertThat(text.toString()).contains("no loss: 1 of 4 sites", "b dropped: not back");
   }
 }

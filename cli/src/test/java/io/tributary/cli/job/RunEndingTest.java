@@ -2,10 +2,13 @@ package io.tributary.cli.job;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
+import io.tributary.coordinator.internal.results.RunResult;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.DataCoverage;
 import io.tributary.coordinator.job.JobNote;
+import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobState;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -29,6 +32,16 @@ class RunEndingTest {
 
   private final RunEnding ending = new RunEnding();
 
+  private static RunResult result(JobSpec job, double before, double after) {
+    return RunResult.of(job, List.of(round(0, "initial", before), round(1, "committed", after)));
+  }
+
+  private static RoundRecord round(int number, String outcome, double loss) {
+    RoundRecord.HeldOut held = new RoundRecord.HeldOut(loss, loss, 1, "", List.of());
+    return new RoundRecord(
+        "j", number, 1, outcome, "", "", List.of(), List.of(), "", "", held, 0, 0, 0, 0);
+  }
+
   private List<String> lines() {
     StringWriter out = new StringWriter();
     ending.print(new PrintWriter(out));
@@ -41,10 +54,9 @@ class RunEndingTest {
     assertThat(ending.isNews("early")).isFalse();
     ending.warning("twice");
     ending.outcome("weights", "completed", 1, null);
-    ending.scores(JobSpec.fromYaml(REGRESSION), 0.5, 0.0, null);
-    ending.remark(
-        JobNote.appended(
-            "A note.", Stream.of("early", "twice", "last").map(JobNote::warning).toList()));
+    ending.scores(result(JobSpec.fromYaml(REGRESSION), 0.5, 0));
+    ending.add(List.of(JobNote.result("A note.")));
+    ending.add(Stream.of("early", "twice", "last").map(JobNote::warning).toList());
     assertThat(lines())
         .containsExactly(
             "job weights completed after 1 round",
@@ -67,8 +79,8 @@ class RunEndingTest {
   @Test
   void aPrivateRegressionNamesNoAccuracyAndNoLossThatNoiseHasCutOff() {
     JobSpec job = JobSpec.fromYaml(REGRESSION + DP_SGD);
-    ending.scores(job, 0.5, 0.0, null);
-    ending.remark(new BestRound(job, List.of()).remark(true));
+    ending.scores(result(job, 0.5, 0));
+    ending.add(new BestRound(job, List.of()).notes(true));
     assertThat(lines())
         .satisfiesExactly(
             loss -> assertThat(loss).endsWith("0.5000 before, hidden by noise after"),
@@ -78,21 +90,20 @@ class RunEndingTest {
 
   @Test
   void aTerminalGetsNeitherNotesNorLongListsButAFileGetsBoth() {
-    String warning = "Not learned: a, b, c, d, e, f, g, h and 75 more.";
-    ending.remark(
-        JobNote.appended(
-            "The score.",
-            List.of(
-                JobNote.plan("A caveat."),
-                JobNote.warning(warning),
-                JobNote.warning("At: a, b, c, d."))));
+    String warning = "Not learned: " + "a class, ".repeat(80) + "and 75 more.";
+    ending.add(
+        List.of(
+            JobNote.result("The score."),
+            JobNote.plan("A caveat."),
+            JobNote.warning(warning),
+            JobNote.warning("At: a, b, c, d.")));
     StringWriter terminal = new StringWriter();
     ending.printBriefly(new PrintWriter(terminal), "the report");
 
     assertThat(terminal.toString().strip().lines())
         .containsExactly(
             "The score.",
-            "warning: Not learned: a, b, c and 80 more.",
+            "warning: " + OneLine.of(warning, 400),
             "warning: At: a, b, c, d.",
             "For notes on how to read this, see the report.");
     assertThat(lines())
@@ -103,11 +114,11 @@ class RunEndingTest {
   @Test
   void statisticsHaveNoLoss() {
     ending.scores(
-        JobSpec.fromYaml(
-            "{name: ages, objective: statistics, data: {columns: [age]}, round: {cohort: 2}}"),
-        0.0,
-        0.0,
-        null);
+        result(
+            JobSpec.fromYaml(
+                "{name: ages, objective: statistics, data: {columns: [age]}, round: {cohort: 2}}"),
+            0.0,
+            0.0));
     assertThat(lines()).isEmpty();
   }
 

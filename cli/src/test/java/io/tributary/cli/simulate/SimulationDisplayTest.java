@@ -2,39 +2,86 @@ package io.tributary.cli.simulate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tributary.common.job.Objective;
-import io.tributary.common.job.Scores;
+import io.tributary.common.job.JobSpec;
+import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.simulation.virtual.RoundLine;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class SimulationDisplayTest {
-  private static final RoundLine LINE =
-      new RoundLine(
-          3, 1, "committed", 9, 7, 1, 1, 0, 1.75, 100, 4.5, 2.5, 4.0, "digest", null, null);
+  private static final String LANGUAGE = "model: {preset: gpt-tiny}";
+  private static final String TABLE =
+      "model: {preset: mlp}, data: {features: [{name: x, range: [0, 1]}], label: {name: y, %s}}";
+
+  private final StringWriter out = new StringWriter();
+
+  private SimulationDisplay display(double rounds, String keys, boolean narrow) {
+    JobSpec job =
+        JobSpec.fromYaml(
+            "{name: j, rounds: 9, round: {cohort: 9}, local: {learning-rate: 0.1, batch-size: 4, steps: 1}, %s}"
+                .formatted(keys));
+    return new SimulationDisplay(new PrintWriter(out), rounds, "bytes of text", job, narrow);
+  }
+
+  private SimulationDisplay display(double rounds) {
+    return display(rounds, LANGUAGE, false);
+  }
+
+  /** Shows a round whose sites have ended in these states, and returns its line. */
+  private String show(
+      SimulationDisplay display, String outcome, Double loss, Double seconds, String states) {
+    List<RoundRecord.Site> sites =
+        Stream.of(states.split(" ", -1))
+            .map(state -> new RoundRecord.Site("s", state, null, 1, 0, 1L, null, null))
+            .toList();
+    RoundRecord.HeldOut held =
+        loss == null ? null : new RoundRecord.HeldOut(loss, loss, 1, "", List.of());
+    display.round(
+        new RoundLine(
+            3, 1, outcome, sites.size(), 0, 0, 0, 0, loss, 1, 4.5, seconds, null, null, null, null),
+        new RoundRecord(
+            "j",
+            3,
+            1,
+            outcome,
+            "",
+            "",
+            sites.stream().map(RoundRecord.Site::site).toList(),
+            sites,
+            "",
+            "",
+            held,
+            0,
+            0,
+            4.5,
+            0));
+    return lastLine();
+  }
+
+  private String showUsual(SimulationDisplay display) {
+    return show(display, "committed", 1.75, 2.5, "folded ".repeat(7) + "dropped late");
+  }
+
+  private String lastLine() {
+    return out.toString().lines().reduce("", (a, b) -> b);
+  }
 
   @Test
   void eachRoundIsALineAsItComes() {
-    StringWriter out = new StringWriter();
-    SimulationDisplay display =
-        new SimulationDisplay(new PrintWriter(out), 10, "bytes of text", Objective.LANGUAGE_MODEL);
+    SimulationDisplay display = display(10);
     display.started(9, 1_000, 20_000, 90);
     assertThat(out.toString()).contains("9 virtual sites with 1,000 to 20,000 bytes");
-    display.round(LINE);
-    assertThat(out.toString().strip().lines().reduce("", (a, b) -> b))
-        .isEqualTo(display.row("3", LINE));
-    assertThat(display.row("3", LINE)).matches(" +3  committed +7/9 +1 +1 +1\\.7500 +2\\.50");
+    assertThat(showUsual(display)).matches(" +3  committed +7/9 +1 +1 +1\\.7500 +2\\.50");
   }
 
   @Test
   void stepsOfAllRoundsAreCounted() {
-    SimulationDisplay display =
-        new SimulationDisplay(
-            new PrintWriter(new StringWriter()), 2, "bytes of text", Objective.LANGUAGE_MODEL);
+    SimulationDisplay display = display(2);
     display.started(9, 1_000, 20_000, 90);
     display.taskOver();
     assertThat(display.get().text()).isEqualTo("evaluating the initial model: 1 of 9 sites done");
@@ -45,9 +92,7 @@ class SimulationDisplayTest {
 
   @Test
   void moreStepsThanExpectedAreNoPartOfFewer() {
-    SimulationDisplay display =
-        new SimulationDisplay(
-            new PrintWriter(new StringWriter()), 1, "bytes of text", Objective.LANGUAGE_MODEL);
+    SimulationDisplay display = display(1);
     display.started(9, 1_000, 20_000, 1);
     display.stepDone();
     display.stepDone();
@@ -56,62 +101,49 @@ class SimulationDisplayTest {
 
   @Test
   void aRoundWithoutMeasurementsShowsHyphens() {
-    RoundLine bare =
-        new RoundLine(1, 2, "aborted", 9, 0, 9, 0, 0, null, 0, 4.5, null, null, null, null, null);
-    SimulationDisplay display =
-        new SimulationDisplay(
-            new PrintWriter(new StringWriter()), 1, "texts", Objective.LANGUAGE_MODEL);
-    assertThat(display.row("1", bare)).matches(" +1  aborted +0/9 +9 +0 +- +-");
-    display.narrow(true);
-    assertThat(display.row("1", bare)).matches(" +1 +0/9 +aborted +-");
+    String states = "dropped ".repeat(9).strip();
+    assertThat(show(display(1), "aborted", null, null, states))
+        .matches(" +3  aborted +0/9 +9 +0 +- +-");
+    assertThat(show(display(1, LANGUAGE, true), "aborted", null, null, states))
+        .matches(" +3 +0/9 +aborted +-");
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"CLASSIFICATION", "MULTI_LABEL", "REGRESSION", "LANGUAGE_MODEL"})
-  void theNarrowTableFitsEightyColumnsAndTheFullOneItsStatedWidth(Objective objective) {
+  @CsvSource({"'classes: [a, b]', AUC", "'range: [0, 1]', R^2", "'', seconds"})
+  void theNarrowTableFitsEightyColumnsAndTheFullOneItsStatedWidth(String label, String last) {
     for (boolean narrow : List.of(true, false)) {
-      StringWriter out = new StringWriter();
-      SimulationDisplay display = new SimulationDisplay(new PrintWriter(out), 1, "rows", objective);
-      display.narrow(narrow);
+      SimulationDisplay display =
+          display(1, label.isEmpty() ? LANGUAGE : TABLE.formatted(label), narrow);
       display.started(9, 50, 50, 90);
-      String head = out.toString().lines().reduce("", (a, b) -> b);
+      String head = lastLine();
       assertThat(head)
-          .endsWith("seconds" + Scores.heads(objective))
+          .endsWith(last)
           .hasSizeLessThanOrEqualTo(narrow ? 80 : SimulationDisplay.WIDEST_ROW);
-      assertThat(display.row("3", LINE))
-          .contains("7/9", "1.7500")
-          .hasSize(head.length() - Scores.heads(objective).length());
+      assertThat(showUsual(display)).contains("7/9", "1.7500").hasSameSizeAs(head);
     }
   }
 
   @Test
   void aResumedRunCountsTheStepsOfItsEarlierRounds() {
-    StringWriter out = new StringWriter();
-    SimulationDisplay display =
-        new SimulationDisplay(new PrintWriter(out), 5, "texts", Objective.LANGUAGE_MODEL);
+    SimulationDisplay display = display(5);
     display.started(2, 10, 10, 80);
     for (String outcome : List.of("initial", "committed", "aborted", "committed")) {
-      display.round(
-          new RoundLine(1, 1, outcome, 2, 2, 0, 0, 0, null, 0, 0, null, null, null, null, null));
+      show(display, outcome, null, null, "folded folded");
     }
     display.stepDone();
     assertThat(display.get().toString()).contains("step 161 of 400");
-    display.round(LINE);
+    showUsual(display);
     assertThat(out.toString()).containsOnlyOnce("resumes here");
   }
 
   @Test
   void aLossOfZeroIsWithheldOnlyIfItHasNoise() {
     for (boolean noisy : List.of(false, true)) {
-      StringWriter out = new StringWriter();
-      SimulationDisplay display =
-          new SimulationDisplay(new PrintWriter(out), 1, "texts", Objective.LANGUAGE_MODEL);
-      display.noisyLoss(noisy);
+      String privacy = noisy ? ", privacy: {protect: record, epsilon: 1, delta: 1.0e-5}" : "";
+      SimulationDisplay display = display(1, LANGUAGE + privacy, false);
       display.started(2, 10, 10, 1);
-      display.round(
-          new RoundLine(
-              1, 1, "committed", 2, 2, 0, 0, 0, 0.0, 9, 4.5, 2.5, 4.0, "digest", null, null));
-      assertThat(out.toString()).containsPattern((noisy ? " -" : "0.0000") + " +2.50");
+      assertThat(show(display, "committed", 0.0, 2.5, "folded folded"))
+          .containsPattern((noisy ? " -" : "0.0000") + " +2.50");
     }
   }
 }

@@ -148,7 +148,7 @@ public record DpSgd(
                 : epsilonLeftAfter(interruption.releasedRounds()));
   }
 
-  static String text(double epsilon, double delta) {
+  public static String text(double epsilon, double delta) {
     return "epsilon " + epsilon + ", delta " + delta;
   }
 }

@@ -348,8 +348,13 @@ public record Scores(
 
   /** All of it in one line for people. */
   public String sentence() {
+    return sentence("; ", ", ");
+  }
+
+  /** The same with other separators: between its clauses, and before an AUC that ends a list. */
+  public String sentence(String between, String beforeAuc) {
     if (f1 != null) {
-      return "F1 %s on %s; precision %s, recall %s, macro-F1 %s"
+      return ("F1 %s on %s" + between + "precision %s, recall %s, macro-F1 %s")
               .formatted(
                   shown(f1),
                   entities != null
@@ -369,11 +374,13 @@ public record Scores(
                               + " "
                               + (each.support() == 0 && entities == null ? "-" : shown(each.f1())))
                   .collect(Collectors.joining(", ", " (", ")")))
-          + (accuracyInterval == null ? "" : "; accuracy " + shown(accuracy, accuracyInterval))
-          + (auc == null ? "" : "; mean AUC " + shown(auc, aucInterval) + aucByLabel());
+          + (accuracyInterval == null
+              ? ""
+              : between + "accuracy " + shown(accuracy, accuracyInterval))
+          + (auc == null ? "" : between + "mean AUC " + shown(auc, aucInterval) + aucByLabel());
     }
     if (rmse != null) {
-      return "RMSE %s on %s examples, %s than answering their mean (%s); R^2 %s"
+      return ("RMSE %s on %s examples, %s than answering their mean (%s)" + between + "R^2 %s")
               .formatted(
                   shown(rmse),
                   examples,
@@ -386,7 +393,9 @@ public record Scores(
       return "accuracy " + shown(accuracy) + " on " + examples + " tokens";
     }
     if (RareClass.beside(majorityAccuracy)) {
-      return "%s on %s examples with a rare class: AUC %s, average precision %s; accuracy %s where the majority has %s, balanced accuracy %s, macro-F1 %s%s"
+      return ("%s on %s examples with a rare class: AUC %s, average precision %s"
+              + between
+              + "accuracy %s where the majority has %s, balanced accuracy %s, macro-F1 %s%s")
           .formatted(
               verdict(),
               examples,
@@ -396,9 +405,13 @@ public record Scores(
               shown(majorityAccuracy),
               shown(balancedAccuracy),
               shown(macroF1),
-              onlyAnswer == null ? "" : "; predicts " + onlyAnswer + " for all");
+              onlyAnswer == null ? "" : between + "predicts " + onlyAnswer + " for all");
     }
-    return "%s: %s; accuracy %s, balanced accuracy %s, macro-F1 %s, AUC %s"
+    return ("%s: %s"
+            + between
+            + "accuracy %s, balanced accuracy %s, macro-F1 %s"
+            + beforeAuc
+            + "AUC %s")
         .formatted(
             onlyAnswer == null
                 ? "right for " + Math.round(accuracy * examples) + " of " + examples

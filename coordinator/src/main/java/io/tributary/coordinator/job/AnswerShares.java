@@ -63,17 +63,17 @@ public final class AnswerShares {
             : " at %s of %s sites".formatted(worstFirst.size(), scored.sites().size()));
   }
 
-  /** The lines for the end of a run, in the form of a summary's remark. */
-  public String remark() {
-    List<String> lines = new ArrayList<>();
-    lines.add("answer accuracy (every token is right): " + pooled());
+  /** The lines for the end of a run. */
+  public List<JobNote> notes() {
+    List<JobNote> notes = new ArrayList<>();
+    notes.add(JobNote.result("answer accuracy (every token is right): " + pooled()));
     if (scored.rightAnswers().right() == 0) {
-      lines.add("  " + legend());
+      notes.add(JobNote.result("  " + legend()));
     } else if (!worstFirst.isEmpty()) {
-      lines.add("  by site: " + named(worstFirst));
+      notes.add(JobNote.result("  by site: " + named(worstFirst)));
     }
-    warnings().forEach(warning -> lines.add(BestRound.WARNING + warning));
-    return String.join("\n", lines);
+    warnings().stream().map(JobNote::warning).forEach(notes::add);
+    return notes;
   }
 
   private String legend() {

@@ -9,12 +9,12 @@ import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.program.Trait;
 import io.tributary.coordinator.round.HeldOutLoss;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -192,39 +192,49 @@ public final class BestRound {
         : convergence.warning();
   }
 
-  /** What people should know of a completed job's loss, a line for each point; null if nothing. */
+  /** The {@link #notes} as a summary's JSON has them, a line for each; null if there are none. */
   public String remark(boolean completed) {
-    if (completed && job.protectsRecords() && !job.evaluatesOnTest()) {
-      return PrivateResults.lines(job, Optional.ofNullable(latest));
-    }
-    if (latest != null && latest.heldOut().statistics() != null) {
-      return latest.heldOut().statisticsText();
-    }
-    if (!completed || best == null) {
-      return null;
-    }
-    return Stream.of(
-            kept(true)
-                .flatMap(record -> AnswerShares.of(record.heldOut()))
-                .map(shares -> shares.remark() + adviceOn(shares))
-                .orElse(null),
-            earlierBest(),
-            notConverged().map(why -> WARNING + why).orElse(null))
-        .filter(Objects::nonNull)
-        .reduce((one, other) -> one + "\n" + other)
-        .orElse(null);
+    return JobNote.appended(null, notes(completed));
   }
 
-  private String adviceOn(AnswerShares shares) {
-    if (shares.warnings().isEmpty() || job.rounds() == 0 || job.model().base() == null) {
-      return "";
-    } else if (job.schedule() != null) {
-      return "\nTo give a small site more steps, raise schedule.min-steps from %d."
-          .formatted(job.schedule().minSteps());
+  /** What people should know of a completed job's scores. */
+  public List<JobNote> notes(boolean completed) {
+    if (completed && job.protectsRecords() && !job.evaluatesOnTest()) {
+      return PrivateResults.notes(job, Optional.ofNullable(latest));
     }
-    return BalancedRounds.areIn(job)
-        ? ""
-        : "\nThis job has no balanced rounds, which help a small site: see `schedule` in docs/reference/jobs.md.";
+    if (latest != null && latest.heldOut().statistics() != null) {
+      return List.of(JobNote.result(latest.heldOut().statisticsText()));
+    }
+    if (!completed || best == null) {
+      return List.of();
+    }
+    List<JobNote> notes = new ArrayList<>();
+    kept(true)
+        .flatMap(record -> AnswerShares.of(record.heldOut()))
+        .ifPresent(
+            shares -> {
+              notes.addAll(shares.notes());
+              adviceOn(shares).map(JobNote::result).ifPresent(notes::add);
+            });
+    if (best.round() != latest.round()) {
+      notes.add(JobNote.result(earlierBest()));
+      otherScorers().map(JobNote::warning).ifPresent(notes::add);
+    }
+    notConverged().map(JobNote::warning).ifPresent(notes::add);
+    return notes;
+  }
+
+  private Optional<String> adviceOn(AnswerShares shares) {
+    if (shares.warnings().isEmpty() || job.rounds() == 0 || job.model().base() == null) {
+      return Optional.empty();
+    } else if (job.schedule() != null) {
+      return Optional.of(
+          "To give a small site more steps, raise schedule.min-steps from %d."
+              .formatted(job.schedule().minSteps()));
+    }
+    return Optional.of(
+            "This job has no balanced rounds, which help a small site: see `schedule` in docs/reference/jobs.md.")
+        .filter(any -> !BalancedRounds.areIn(job));
   }
 
   /** Says that a model is the best checkpoint, if it is, and how it was chosen. */
@@ -265,9 +275,6 @@ public final class BestRound {
   }
 
   private String earlierBest() {
-    if (best.round() == latest.round()) {
-      return null;
-    }
     String losses =
         String.format(
                 Locale.ROOT,
@@ -294,7 +301,6 @@ public final class BestRound {
                 ? ". That loss ignores the class weights, so the job kept the last model."
                 : job.schedule() != null
                     ? ". The job kept the last model, which usually generates better answers."
-                    : ". The job kept the last model; with `keep: best` it keeps the best.")
-        + otherScorers().map(how -> "\n" + WARNING + how).orElse("");
+                    : ". The job kept the last model; with `keep: best` it keeps the best.");
   }
 }

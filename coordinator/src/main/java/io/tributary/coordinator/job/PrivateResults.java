@@ -137,15 +137,16 @@ public final class PrivateResults {
   }
 
   /**
-   * The same in the lines of a summary's remark. The loss's margin is no note: without it, a noisy
-   * loss can read as if training had done harm.
+   * The same as typed notes. The loss's margin is a result: without it, a noisy loss can read as if
+   * training had done harm.
    */
-  public static String lines(JobSpec job, Optional<RoundRecord> newest) {
+  public static List<JobNote> notes(JobSpec job, Optional<RoundRecord> newest) {
     List<String> results =
         Stream.concat(score(job, newest).stream(), margin(job, newest).stream()).toList();
     List<String> notes = caveats(job, newest).stream().filter(not(results::contains)).toList();
-    return Stream.concat(results.stream(), Stream.of(BestRound.NOTE + String.join(" ", notes)))
-        .collect(Collectors.joining("\n"));
+    return Stream.concat(
+            results.stream().map(JobNote::result), Stream.of(JobNote.plan(String.join(" ", notes))))
+        .toList();
   }
 
   private static Optional<String> score(JobSpec job, Optional<RoundRecord> newest) {

@@ -56,7 +56,9 @@ class AnswerSharesTest {
 
   @Test
   void noSiteIsNamedForProseOrAmongItsLikeOrAlone() {
-    assertThat(of(0, 50, 0, 20).remark()).contains("usual for free text").doesNotContain("warning");
+    assertThat(JobNote.appended(null, of(0, 50, 0, 20).notes()))
+        .contains("usual for free text")
+        .doesNotContain("warning");
     assertThat(of(2, 50, 0, 20).warnings()).isEmpty();
     assertThat(of(30, 50, 8, 20).warnings()).isEmpty();
     assertThat(of(1, 50).warnings()).isEmpty();

@@ -211,7 +211,9 @@ public final class Simulation {
           sites.values().stream().mapToInt(SimulatedData.Site::size).min().orElse(0),
           sites.values().stream().mapToInt(SimulatedData.Site::size).max().orElse(0),
           plans.values().stream().mapToLong(LocalPlan::steps).sum() * job.passes());
-      lines.forEach(audience::round);
+      for (int i = 0; i < records.size(); i++) {
+        audience.round(lines.get(i), Json.MAPPER.readValue(records.get(i), RoundRecord.class));
+      }
       modelNotes =
           () ->
               new ModelNotes(ledger, home.path())
@@ -422,7 +424,7 @@ public final class Simulation {
       lines.add(line);
       best.add(record);
       coverage.add(record);
-      audience.round(line);
+      audience.round(line, record);
     } catch (IOException e) {
       throw new UserErrorException(
           Kind.FAILED,
@@ -446,6 +448,9 @@ public final class Simulation {
     boolean completed = outcome == ShownState.COMPLETED;
     RoundRecord last = best.kept(completed).orElse(null);
     int committed = (int) lines.stream().filter(line -> line.outcome().equals("committed")).count();
+    List<JobNote> notes = new ArrayList<>(best.notes(completed));
+    notes.addAll(completed ? notes() : List.of());
+    audience.ended(notes);
     return new SimulationResult(
         job.name(),
         outcome.toString(),
@@ -470,7 +475,7 @@ public final class Simulation {
         lines,
         last == null ? null : last.heldOut().scores(),
         last == null ? null : last.heldOut().rightAnswers(),
-        JobNote.appended(best.remark(completed), completed ? notes() : List.of()));
+        JobNote.appended(null, notes));
   }
 
   private List<JobNote> notes() {

@@ -1,5 +1,9 @@
 package io.tributary.simulation.virtual;
 
+import io.tributary.coordinator.job.JobNote;
+import io.tributary.coordinator.job.RoundRecord;
+import java.util.List;
+
 /** Hears how a simulation goes on; on its thread where nothing else is said. */
 public interface SimulationListener {
   /** Hears nothing. */
@@ -40,4 +44,12 @@ public interface SimulationListener {
 
   /** An attempt at a round was recorded; also those of an earlier process, at the start. */
   default void round(RoundLine line) {}
+
+  /** The same with the round's record. */
+  default void round(RoundLine line, RoundRecord record) {
+    round(line);
+  }
+
+  /** The run has ended, with the notes that its result's remark has as text. */
+  default void ended(List<JobNote> notes) {}
 }

@@ -13,14 +13,14 @@ public final class ScoreWords {
     return PrivateScore.isLanguage(job) && job.model().external() == null;
   }
 
-  /** The name of {@link Scores#headline}. */
-  public static String headline(JobSpec job) {
-    return countsTokens(job) ? "token accuracy" : Scores.headlineName(job.objective());
-  }
-
   /** As {@link Scores#sentence}, which cannot tell whether an accuracy is that of tokens. */
   public static String sentence(JobSpec job, Scores scores) {
     return (countsTokens(job) ? "token " : "") + scores.sentence();
+  }
+
+  /** The same with a line for the verdict, and below it those of the figures. */
+  public static String lines(JobSpec job, Scores scores) {
+    return (countsTokens(job) ? "token " : "") + scores.sentence("\n  ", "\n  ");
   }
 
   /** What a site's validation loss is a mean over. Under DP-SGD that is whole records. */

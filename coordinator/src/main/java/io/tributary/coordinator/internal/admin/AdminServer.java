@@ -24,7 +24,6 @@ import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.Jobs;
 import io.tributary.coordinator.internal.reports.ComparedJobs;
-import io.tributary.coordinator.internal.reports.JobFigures;
 import io.tributary.coordinator.internal.reports.JobOverview;
 import io.tributary.coordinator.internal.reports.LiveSheet;
 import io.tributary.coordinator.internal.reports.ModelFacts;
@@ -289,7 +288,10 @@ public final class AdminServer implements StudySubject, AutoCloseable {
                 into.gauge(
                     "round.dropped.sites",
                     "Asked in the last round, but not in its model",
-                    last.sites().size() - JobFigures.updates(last),
+                    last.sites().size()
+                        - last.sites().stream()
+                            .filter(site -> site.state().equals("folded"))
+                            .count(),
                     run);
                 into.gauge(
                     "held.out.loss",

@@ -14,6 +14,9 @@ import io.tributary.common.page.Sheet.Point;
 import io.tributary.common.page.Sheet.Section;
 import io.tributary.common.page.Sheet.Series;
 import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.internal.results.Curve;
+import io.tributary.coordinator.internal.results.Measure;
+import io.tributary.coordinator.internal.results.Round;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobRow;
@@ -21,7 +24,9 @@ import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.NewestMap;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -41,14 +46,17 @@ public final class ComparedJobs {
   /** One job's curves. Each record is plotted once. */
   private final class Curves {
     final JobRow row;
-    final JobCharts charts;
+    final Map<Measure, Curve> curves = new EnumMap<>(Measure.class);
     int plotted;
     @Nullable JobView seen;
     Map<String, List<Point>> byMetric = Map.of();
 
     Curves(JobRow row) {
       this.row = row;
-      this.charts = new JobCharts(row.spec());
+      Stream.concat(
+              Stream.of(Measure.LOSS, Measure.headline(row.spec())),
+              Measure.counted(row.spec()).stream())
+          .forEach(measure -> curves.put(measure, new Curve(measure)));
     }
 
     void advance(JobView view) {
@@ -60,9 +68,11 @@ public final class ComparedJobs {
             JobScore.trees(row.spec(), view).map(ComparedJobs::learningCurve).orElse(Map.of());
       } else if (!row.spec().asksStatistics()) {
         List<RoundRecord> more = JobViews.records(ledger, row, plotted);
-        more.forEach(charts::plot);
+        more.forEach(
+            record -> curves.values().forEach(curve -> curve.add(new Round(row.spec(), record))));
         plotted += more.size();
-        byMetric = charts.pooled();
+        byMetric = new LinkedHashMap<>();
+        curves.forEach((measure, curve) -> byMetric.put(measure.head(row.spec()), curve.points()));
       }
       seen = view;
     }

@@ -1,6 +1,5 @@
 package io.tributary.coordinator.internal.reports;
 
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.page.LargeChart;
 import io.tributary.common.page.Sheet;
@@ -8,74 +7,52 @@ import io.tributary.common.page.Sheet.Chart;
 import io.tributary.common.page.Sheet.Point;
 import io.tributary.common.page.Sheet.Section;
 import io.tributary.common.page.Sheet.Series;
-import io.tributary.coordinator.internal.views.ShownLoss;
+import io.tributary.coordinator.internal.results.Curve;
+import io.tributary.coordinator.internal.results.Measure;
+import io.tributary.coordinator.internal.results.Round;
+import io.tributary.coordinator.internal.results.RunResult;
 import io.tributary.coordinator.job.RoundRecord;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.TreeMap;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Function;
 
-/**
- * The charts of a job's rounds, and the troubles of sites that they leave out. Only new rounds are
- * plotted.
- */
+/** The charts of a job's rounds. */
 final class JobCharts {
-
   /** More lines would hide each other. */
   private static final int MOST_SITE_LINES = 32;
 
-  private static final String LOSS = "all sites";
-  private static final String SECONDS = "total";
-  private static final String OVERHEAD = "overhead";
-  private static final String UP = "from sites";
-  private static final String DOWN = "to sites";
-
+  private final RunResult result;
   private final JobSpec job;
-  private final boolean large; // whether a round sends megabytes
+  private final String cut; // a live history has only the newest rounds
 
-  // Of the history that was drawn last.
-  private List<RoundRecord> history;
-  private @Nullable Double unsolvedLoss;
-  private final Map<String, List<Point>> lines = new HashMap<>(); // by their legend
-  private final SortedMap<String, List<Point>> bySite = new TreeMap<>();
-  private List<Object> judgedBefore = List.of(); // who has evaluated, and on how many examples
-  private final Map<String, String> troubles = new HashMap<>(); // the newest of each site
-
-  JobCharts(JobSpec job) {
-    this.job = job;
-    this.large = job.updateBytes() * job.round().cohort() > 1_000_000;
+  JobCharts(RunResult result) {
+    this.result = result;
+    this.job = result.job();
+    this.cut =
+        result.rounds().isEmpty() || result.rounds().get(0).number() <= 1 ? "" : ", newest rounds";
   }
 
-  /** The newest trouble of each site, in all that was drawn. */
-  Map<String, String> troubles() {
-    return Collections.unmodifiableMap(troubles);
-  }
-
-  /**
-   * The charts of these rounds, or the answer of a job that asks for statistics. An analysis has
-   * none.
-   */
-  List<Section> draw(List<RoundRecord> records) {
-    follow(records);
-    if (job.analysis() != null) {
-      return List.of();
+  /** The charts, or the answer of a job that asks for statistics. An analysis has none. */
+  List<Section> all() {
+    if (!result.hasScores()) {
+      return result.rounds().stream()
+          .limit(1)
+          .map(first -> first.record().heldOut())
+          .filter(first -> first != null && first.statistics() != null)
+          .<Section>map(first -> new Sheet.Text("Statistics", first.statisticsText()))
+          .toList();
     }
-    return job.asksStatistics() ? statistics(records) : charts(records);
-  }
-
-  private static List<Section> statistics(List<RoundRecord> records) {
-    return records.stream()
-        .limit(1)
-        .map(RoundRecord::heldOut)
-        .filter(first -> first != null && first.statistics() != null)
-        .<Section>map(first -> new Sheet.Text("Statistics", first.statisticsText()))
-        .toList();
+    List<Section> charts = new ArrayList<>(List.of(bySite(Measure.LOSS)));
+    Measure score = Measure.headline(job);
+    List<Point> points = Curve.of(result.rounds(), score);
+    if (!points.isEmpty()) {
+      charts.add(new Chart(title(score), false, List.of(new Series(score.head(job), points))));
+    }
+    charts.addAll(costs());
+    return charts;
   }
 
   /** The result of a job of statistics, a row for each column. */
@@ -102,143 +79,72 @@ final class JobCharts {
                         .toList()));
   }
 
-  private List<Section> charts(List<RoundRecord> records) {
-    // A live history has only the newest rounds.
-    String cut = records.isEmpty() || records.get(0).round() <= 1 ? "" : ", newest rounds";
-    List<Section> charts = new ArrayList<>(List.of(lossChart(cut)));
-    if (!line(JobFigures.scoreName(job)).isEmpty()) {
-      charts.add(
-          new Chart(
-              (job.evaluatesOnTest() ? "Test " : "Validation ") + JobFigures.scoreName(job) + cut,
-              false,
-              series(JobFigures.scoreName(job))));
-    }
-    charts.add(new Chart("Seconds per round" + cut, true, series(SECONDS, OVERHEAD)));
-    charts.add(new Chart((large ? "MB per round" : "kB per round") + cut, true, series(UP, DOWN)));
-    return charts;
+  private String title(Measure measure) {
+    String title =
+        (measure == Measure.LOSS ? "" : job.evaluatesOnTest() ? "test " : "validation ")
+            + measure.title(job);
+    return title.substring(0, 1).toUpperCase(Locale.ROOT) + title.substring(1) + cut;
   }
 
-  private Section lossChart(String cut) {
-    List<Series> curves = new ArrayList<>(series(LOSS));
-    int evaluations = line(LOSS).size();
-    if (bySite.values().stream().anyMatch(points -> points.size() < evaluations)) {
-      curves.replaceAll(curve -> new Series("the sites that answered", curve.points()));
+  /** One score at all sites together, and at each. */
+  LargeChart bySite(Measure measure) {
+    List<Point> pooled = Curve.of(result.rounds(), measure);
+    SortedMap<String, List<Point>> sites = Curve.bySite(result.rounds(), measure, MOST_SITE_LINES);
+    boolean always = sites.values().stream().allMatch(own -> own.size() >= pooled.size());
+    List<Series> curves =
+        new ArrayList<>(
+            List.of(new Series(always ? "all sites" : "the sites that answered", pooled)));
+    if (!job.protectsRecords()) {
+      sites.forEach((site, points) -> curves.add(new Series(site, points)));
     }
-    String caption = "Lower is better.";
-    if (unsolvedLoss != null && cut.isEmpty()) {
+    String caption =
+        measure.better() == Measure.Better.LOWER ? "Lower is better." : "Higher is better.";
+    if (result.rounds().stream().anyMatch(Round::isSolve)) {
       caption +=
-          " Round 0 has the solved head. Before that, the loss was "
-              + Sheet.number(unsolvedLoss)
-              + ".";
+          result
+              .before()
+              .map(first -> first.all().value(measure))
+              .map(
+                  value ->
+                      " Round 0 has the solved head. Before that, the %s was %s."
+                          .formatted(measure.head(job), Sheet.number(value)))
+              .orElse("");
     }
-    if (bySite.size() > MOST_SITE_LINES) {
+    if (sites.isEmpty()
+        && result.kept().map(kept -> kept.bySite().size()).orElse(0) > MOST_SITE_LINES) {
       caption += " With more than " + MOST_SITE_LINES + " sites, single sites are not drawn.";
-    } else if (!job.protectsRecords()) {
-      bySite.forEach((site, points) -> curves.add(new Series(site, List.copyOf(points))));
     }
-    if (line(LOSS).stream().skip(1).anyMatch(point -> !point.joined())) {
+    if (pooled.stream().skip(1).anyMatch(point -> !point.joined())) {
       caption += " The curve breaks where the sites or their validation sets changed.";
     }
-    return new LargeChart(
-        (job.evaluatesOnTest()
-                ? "Test loss"
-                : job.protectsRecords() ? "Capped validation loss, with noise" : "Validation loss")
-            + cut,
-        caption,
-        true,
-        curves);
+    return new LargeChart(title(measure), caption, true, curves);
   }
 
-  /** The loss and the score over all sites, by their names. */
-  Map<String, List<Point>> pooled() {
-    String score = JobFigures.scoreName(job);
-    return Map.of("loss", List.copyOf(line(LOSS)), score, List.copyOf(line(score)));
+  /** The time and the traffic of each round. */
+  List<Section> costs() {
+    boolean large = job.updateBytes() * job.round().cohort() > 1_000_000;
+    double unit = large ? 1e6 : 1e3;
+    return List.of(
+        new Chart(
+            "Seconds per round" + cut,
+            true,
+            List.of(
+                series("total", RoundRecord::seconds),
+                series("overhead", RoundRecord::overheadSeconds))),
+        new Chart(
+            (large ? "MB per round" : "kB per round") + cut,
+            true,
+            List.of(
+                series("from sites", record -> record.bytesUp() / unit),
+                series("to sites", record -> record.bytesDown() / unit))));
   }
 
-  /** Plots the records that are new, and forgets the points of those that are gone. */
-  private void follow(List<RoundRecord> records) {
-    int known =
-        history == null || history.isEmpty()
-            ? 0
-            : records.lastIndexOf(history.get(history.size() - 1)) + 1;
-    int oldest = known == 0 ? Integer.MAX_VALUE : records.get(0).round();
-    for (Map<String, List<Point>> kind : List.of(lines, bySite)) {
-      for (List<Point> points : kind.values()) {
-        while (!points.isEmpty() && points.get(0).round() < oldest) {
-          points.remove(0);
-        }
-      }
-      kind.values().removeIf(List::isEmpty);
-    }
-    records.subList(known, records.size()).forEach(this::plot);
-    history = records;
-  }
-
-  /** Adds the next record. */
-  void plot(RoundRecord record) {
-    if (record.outcome().equals(Exchanges.SOLVED)
-        && ShownLoss.of(job, record) != null) { // it has the round of the initial model
-      unsolvedLoss = line(LOSS).isEmpty() ? null : line(LOSS).get(0).value();
-      lines.clear();
-      bySite.clear();
-    }
-    List<Object> judges = new ArrayList<>();
-    for (RoundRecord.SiteLoss site :
-        record.heldOut() == null ? List.<RoundRecord.SiteLoss>of() : record.heldOut().sites()) {
-      if (site.loss() == null) {
-        if (site.reason() != null) { // an analysis has no loss
-          troubles.put(
-              site.site(),
-              site.state()
-                  + " in the evaluation of round "
-                  + record.round()
-                  + ": "
-                  + site.reason());
-        }
-        continue;
-      }
-      judges.add(site.site());
-      judges.add(site.exampleCount());
-      if (bySite.size() <= MOST_SITE_LINES) {
-        List<Point> own = bySite.computeIfAbsent(site.site(), name -> new ArrayList<>());
-        own.add(
-            new Point(
-                record.round(),
-                site.loss(),
-                !own.isEmpty()
-                    && record.round() - own.get(own.size() - 1).round()
-                        <= (job.evaluate() == null ? 1 : job.evaluate().every())));
-      }
-    }
-    for (RoundRecord.Site site : record.sites()) {
-      if (site.reason() != null && !site.reason().endsWith("by its operator")) {
-        troubles.put(
-            site.site(), site.state() + " in round " + record.round() + ": " + site.reason());
-      }
-    }
-    if (ShownLoss.of(job, record) != null) {
-      line(LOSS)
-          .add(new Point(record.round(), record.heldOut().loss(), judges.equals(judgedBefore)));
-      if (JobFigures.score(record) != null) {
-        line(JobFigures.scoreName(job))
-            .add(new Point(record.round(), JobFigures.score(record), judges.equals(judgedBefore)));
-      }
-      judgedBefore = judges;
-    }
-    if (record.outcome().equals("committed")) {
-      double unit = large ? 1e6 : 1e3;
-      line(SECONDS).add(new Point(record.round(), record.seconds(), true));
-      line(OVERHEAD).add(new Point(record.round(), record.overheadSeconds(), true));
-      line(UP).add(new Point(record.round(), record.bytesUp() / unit, true));
-      line(DOWN).add(new Point(record.round(), record.bytesDown() / unit, true));
-    }
-  }
-
-  private List<Point> line(String name) {
-    return lines.computeIfAbsent(name, any -> new ArrayList<>());
-  }
-
-  private List<Series> series(String... names) {
-    return Stream.of(names).map(name -> new Series(name, List.copyOf(line(name)))).toList();
+  private Series series(String name, Function<RoundRecord, Double> value) {
+    return new Series(
+        name,
+        result.rounds().stream()
+            .filter(Round::isCommitted)
+            .map(round -> new Point(round.number(), value.apply(round.record()), true))
+            .toList());
   }
 }

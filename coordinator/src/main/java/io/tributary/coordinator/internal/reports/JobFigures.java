@@ -10,10 +10,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.exchange.HeadNoise;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
-import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.JobYaml;
-import io.tributary.common.job.internal.PrivateScore;
-import io.tributary.common.job.internal.ScoreWords;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Cell;
@@ -23,11 +20,14 @@ import io.tributary.common.privacy.Accountant;
 import io.tributary.common.program.Payload;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.program.Trait;
-import io.tributary.common.scores.Interval;
 import io.tributary.common.time.Durations;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.internal.results.Measure;
+import io.tributary.coordinator.internal.results.Round;
+import io.tributary.coordinator.internal.results.RunResult;
+import io.tributary.coordinator.internal.results.Scored;
 import io.tributary.coordinator.internal.views.ScoredSites;
 import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.coordinator.internal.views.SiteShares;
@@ -37,7 +37,6 @@ import io.tributary.coordinator.job.JobMasks;
 import io.tributary.coordinator.job.JobNote;
 import io.tributary.coordinator.job.PrivateResults;
 import io.tributary.coordinator.job.RoundRecord;
-import io.tributary.coordinator.job.ShownRound;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.Ledger;
 import java.util.List;
@@ -129,73 +128,46 @@ public final class JobFigures {
     };
   }
 
-  Map<String, Cell> results(JobView view, Optional<RoundRecord> kept) {
-    if (job.analysis() != null) {
-      return facts("analysis", job.analysis().method());
+  Map<String, Cell> results(JobView view, RunResult result) {
+    if (!result.hasScores()) {
+      return job.analysis() != null
+          ? facts("analysis", job.analysis().method())
+          : facts("result", "statistics");
     }
-    if (job.asksStatistics()) {
-      return facts("result", "statistics");
+    Optional<RoundRecord> kept = result.kept().map(Round::record);
+    Scored all = result.after();
+    Map<String, Cell> facts =
+        facts(
+            Measure.LOSS.title(job)
+                + kept.filter(any -> job.keep() == JobSpec.Keep.BEST)
+                    .map(record -> " of round " + record.round())
+                    .orElse(""),
+            all.loss() == null ? null : Cell.of(all.loss(), Look.SCORE));
+    for (Measure measure : Measure.values()) {
+      if (measure.better() != Measure.Better.NEITHER
+          && measure != Measure.LOSS
+          && measure != Measure.TRAINING_LOSS) {
+        all.get(measure)
+            .ifPresent(value -> facts.put(measure.title(job), Cell.of(value, Look.SCORE)));
+      }
     }
-    Optional<Scores> scores = kept.map(record -> record.heldOut().scores());
-    String loss = job.evaluatesOnTest() ? "test loss" : "validation loss";
-    return facts(
-        job.keep() == JobSpec.Keep.BEST && kept.isPresent()
-            ? loss + " of round " + kept.get().round()
-            : ShownLoss.isNoisy(job) ? "capped " + loss + ", with noise" : loss,
-        kept.map(record -> ShownLoss.of(job, record)).map(JobFigures::large).orElse(null),
-        "AUC, with noise",
-        PrivateResults.scoreIn(kept)
-            .filter(found -> found.aucInterval() != null)
-            .map(
-                found ->
-                    found.auc() == null
-                        ? "hidden by noise"
-                        : withInterval(found.auc(), found.aucInterval()))
-            .orElse(null),
-        job.protectsRecords() ? PrivateScore.of(job).title(job) + ", with noise" : "noisy score",
-        PrivateResults.scoreIn(kept)
-            .map(found -> withInterval(found.value(), found.interval()))
-            .orElse(null),
-        "F1",
-        scores.map(Scores::f1).map(JobFigures::large).orElse(null),
-        "precision",
-        scores.map(Scores::precision).map(JobFigures::large).orElse(null),
-        "recall",
-        scores.map(Scores::recall).map(JobFigures::large).orElse(null),
-        "the model is",
-        scores.map(Scores::verdict).orElse(null),
-        "AUC",
-        scores.map(of -> withInterval(of.auc(), of.aucInterval())).orElse(null),
-        "answer accuracy",
-        kept.flatMap(record -> AnswerShares.of(record.heldOut()))
-            .map(shares -> large(shares.pooled()))
-            .orElse(null),
-        ScoreWords.countsTokens(job) ? "token accuracy" : "accuracy",
-        scores.map(of -> withInterval(of.accuracy(), of.accuracyInterval())).orElse(null),
-        "average precision",
-        scores.map(Scores::averagePrecision).map(JobFigures::large).orElse(null),
-        "Brier score",
-        scores.map(Scores::brier).map(JobFigures::large).orElse(null),
-        "RMSE",
-        scores.map(Scores::rmse).map(JobFigures::large).orElse(null),
-        "the scores cover",
-        kept.flatMap(record -> ClassFigures.coverage(job, record))
-            .map(text -> Cell.of(text, Look.WARN))
-            .orElse(null),
-        "validated on",
-        kept.map(RoundRecord::heldOut)
-            .filter(score -> score.loss() != null && !score.sites().isEmpty())
-            .map(score -> ScoredSites.of(view, score))
-            .map(sites -> Cell.of(sites.names(), sites.others().isEmpty() ? Look.PLAIN : Look.WARN))
-            .orElse(null));
-  }
-
-  private static Cell withInterval(Double score, Interval interval) {
-    return score == null ? null : large(Scores.shown(score, interval));
-  }
-
-  private static Cell large(Object score) {
-    return Cell.of(score, Look.SCORE);
+    facts.putAll(
+        facts(
+            "the model is",
+            all.scores() == null ? null : all.scores().verdict(),
+            "the scores cover",
+            kept.flatMap(record -> ClassFigures.coverage(job, record))
+                .map(text -> Cell.of(text, Look.WARN))
+                .orElse(null),
+            "validated on",
+            kept.map(RoundRecord::heldOut)
+                .filter(score -> score.loss() != null && !score.sites().isEmpty())
+                .map(score -> ScoredSites.of(view, score))
+                .map(
+                    sites ->
+                        Cell.of(sites.names(), sites.others().isEmpty() ? Look.PLAIN : Look.WARN))
+                .orElse(null)));
+    return facts;
   }
 
   /** Who asked whom, and why. */
@@ -282,75 +254,59 @@ public final class JobFigures {
     return ScoreSections.of(kept.map(record -> record.heldOut().scores()).orElse(null));
   }
 
-  public static long updates(RoundRecord record) {
-    return record.sites().stream().filter(site -> site.state().equals("folded")).count();
-  }
-
-  static Double score(RoundRecord record) {
-    return Optional.ofNullable(record.heldOut())
-        .map(RoundRecord.HeldOut::scores)
-        .map(Scores::headline)
-        .orElse(null);
-  }
-
-  static String scoreName(JobSpec job) {
-    return ScoreWords.headline(job);
-  }
-
-  Section rounds(List<RoundRecord> listed) {
+  Section rounds(List<Round> listed) {
     if (job.analysis() != null) {
       return table(
           "Rounds",
           List.of("round", "outcome", "answers", "time", "why it closed"),
           listed.stream()
               .map(
-                  record ->
+                  round ->
                       row(
-                          record.round(),
-                          Cell.of(record.outcome(), look(record.outcome())),
-                          updates(record),
-                          time(record.seconds()),
-                          record.reason()))
+                          round.number(),
+                          outcome(round),
+                          round.updates(),
+                          time(round.record().seconds()),
+                          round.record().reason()))
               .toList());
     }
-    List<String> heads =
+    Measure score = Measure.headline(job);
+    return table(
+        "Rounds",
         List.of(
             "round",
             "outcome",
             "updates",
             "asked",
             job.evaluatesOnTest() ? "test loss" : "validation loss",
-            scoreName(job),
+            score.head(job),
             "AUC",
             "time",
             "overhead",
             "from sites",
             "to sites",
-            "why it closed");
-    return table(
-        "Rounds",
-        heads,
+            "why it closed"),
         listed.stream()
             .map(
-                record ->
+                round ->
                     row(
-                        new Sheet.Figure(
-                            record.round(), ShownRound.of(job, record.round(), record.outcome())),
-                        Cell.of(record.outcome(), look(record.outcome())),
-                        updates(record),
-                        record.sites().size(),
-                        ShownLoss.of(job, record),
-                        score(record),
-                        Optional.ofNullable(record.heldOut())
-                            .map(RoundRecord.HeldOut::scores)
-                            .map(Scores::auc)
-                            .orElse(null),
-                        time(record.seconds()),
-                        time(record.overheadSeconds()),
-                        Sheet.Figure.ofBytes(record.bytesUp()),
-                        Sheet.Figure.ofBytes(record.bytesDown()),
-                        record.reason()))
+                        new Sheet.Figure(round.number(), round.name()),
+                        outcome(round),
+                        round.updates(),
+                        round.record().sites().size(),
+                        round.all().loss(),
+                        round.all().value(score),
+                        round.all().value(Measure.AUC),
+                        time(round.record().seconds()),
+                        time(round.record().overheadSeconds()),
+                        Sheet.Figure.ofBytes(round.record().bytesUp()),
+                        Sheet.Figure.ofBytes(round.record().bytesDown()),
+                        round.record().reason()))
             .toList());
+  }
+
+  private static Cell outcome(Round round) {
+    return Cell.of(round.record().outcome(), look(round.record().outcome()));
   }
 
   private static Sheet.Figure time(double seconds) {

@@ -6,7 +6,6 @@ import static io.tributary.common.page.Sheet.row;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.ScoreWords;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.page.Sheet;
@@ -17,11 +16,14 @@ import io.tributary.common.program.Trait;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.store.Sha256;
 import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.internal.results.Measure;
+import io.tributary.coordinator.internal.results.Round;
+import io.tributary.coordinator.internal.results.RunResult;
+import io.tributary.coordinator.internal.results.Scored;
 import io.tributary.coordinator.internal.views.JobHistories;
 import io.tributary.coordinator.internal.views.JobResults;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.internal.views.ShownLoss;
-import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.BoundedSites;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobRow;
@@ -34,7 +36,6 @@ import io.tributary.coordinator.store.StoredFallbacks;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -56,6 +57,7 @@ public final class JobReport {
   private final int published;
   private final JobView view;
   private final List<RoundRecord> history;
+  private final RunResult result;
 
   public JobReport(Path home, Ledger ledger, String name, X509Certificate root) {
     this(home, ledger, name, root, stored -> stored);
@@ -72,6 +74,7 @@ public final class JobReport {
     this.history = JobViews.records(ledger, row);
     JobView stored = new JobViews(ledger, home, JobRow::shownState).of(row);
     this.view = row.state() == JobState.RUNNING ? live.apply(stored) : stored;
+    this.result = RunResult.of(row.spec(), view, history);
   }
 
   public List<Path> write(Map<String, Cell> about, Path html, boolean replace) {
@@ -90,8 +93,7 @@ public final class JobReport {
             .resolve("events.out.tfevents.0.tributary");
     List<Section> sections = new ArrayList<>(sheet(about).sections());
     sections.addAll(1, results);
-    return new Sheet(sections)
-        .write(html, replace, Map.of(events, TensorBoardEvents.of(row.spec(), history)));
+    return new Sheet(sections).write(html, replace, Map.of(events, TensorBoardEvents.of(result)));
   }
 
   private Cell state(JobFigures figures) {
@@ -140,7 +142,7 @@ public final class JobReport {
             figures.settings(history),
             log,
             origin(last, about),
-            figures.rounds(history),
+            figures.rounds(result.rounds()),
             figures.yaml()));
     return new Sheet(sections);
   }
@@ -149,16 +151,15 @@ public final class JobReport {
     JobSpec job = row.spec();
     JobFigures figures = new JobFigures(ledger, row);
     Section log = verifiedLog();
-    JobCharts charts = new JobCharts(job);
-    List<Section> sections = new ArrayList<>(charts.draw(history));
+    List<Section> sections = new ArrayList<>(new JobCharts(result).all());
     JobWaits.absent(view).ifPresent(absent -> sections.add(0, absent));
     if (job.asksStatistics()) { // it has no loss and no model to tell of
       sections.add(
           0, new Sheet.Head(job.name(), state(figures), List.of(), facts("run", row.runId())));
       return new Sheet(sections);
     }
-    Optional<RoundRecord> kept = new BestRound(job, history).keptIn(row.shownState());
-    Map<String, Cell> results = figures.results(view, kept);
+    Optional<RoundRecord> kept = result.kept().map(Round::record);
+    Map<String, Cell> results = figures.results(view, result);
     results.putAll(figures.study(view));
     if (row.state() == JobState.COMPLETED) {
       sections.addAll(0, figures.warnings(history));
@@ -176,11 +177,11 @@ public final class JobReport {
     sections.addAll(ModelFacts.of(new JobHistories(ledger, home), row));
     sections.addAll(
         List.of(
-            sites(kept, charts.troubles()),
+            sites(),
             figures.settings(history),
             log,
             origin(kept, about),
-            figures.rounds(history),
+            figures.rounds(result.rounds()),
             figures.yaml()));
     return new Sheet(sections);
   }
@@ -223,8 +224,8 @@ public final class JobReport {
     return signed.whole(published, requireRecord);
   }
 
-  private Section sites(Optional<RoundRecord> kept, Map<String, String> inRounds) {
-    Map<String, String> troubles = new HashMap<>(inRounds);
+  private Section sites() {
+    Map<String, String> troubles = result.troubles();
     new BoundedSites(ledger, row)
         .among(List.of())
         .forEach(
@@ -238,32 +239,21 @@ public final class JobReport {
                     site ->
                         updates.merge(
                             site.site(), site.state().equals("folded") ? 1L : 0L, Long::sum)));
-    Map<String, RoundRecord.SiteLoss> reports = new HashMap<>();
-    kept.ifPresent(
-        record ->
-            record
-                .heldOut()
-                .sites()
-                .forEach(
-                    site -> {
-                      reports.put(site.site(), site);
-                      updates.putIfAbsent(site.site(), 0L);
-                    }));
+    Map<String, Scored> reports = result.kept().map(Round::bySite).orElse(Map.of());
+    reports.keySet().forEach(site -> updates.putIfAbsent(site, 0L));
+    Measure score = Measure.headline(row.spec());
     List<List<Object>> sites = new ArrayList<>();
     updates.forEach(
         (name, count) -> {
-          RoundRecord.SiteLoss report =
-              reports.getOrDefault(
-                  name, new RoundRecord.SiteLoss(name, null, null, null, null, null));
-          Optional<Scores> scores = Optional.ofNullable(report.scores());
+          Scored own = reports.getOrDefault(name, Scored.NOTHING);
           sites.add(
               row(
                   name,
                   count,
-                  report.exampleCount(),
-                  ShownLoss.of(row.spec(), report.loss()),
-                  scores.map(Scores::headline).orElse(null),
-                  scores.map(Scores::auc).orElse(null),
+                  own.examples(),
+                  own.loss(),
+                  own.value(score),
+                  own.value(Measure.AUC),
                   troubles.get(name)));
         });
     return JobFigures.table(
@@ -273,7 +263,7 @@ public final class JobReport {
             "updates",
             "validation " + ScoreWords.unit(row.spec()),
             ShownLoss.isNoisy(row.spec()) ? "loss, with noise" : "loss",
-            JobFigures.scoreName(row.spec()),
+            score.head(row.spec()),
             "AUC",
             "last error"),
         sites);

@@ -5,21 +5,22 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import io.tributary.common.analysis.result.BoostedTrees;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.ScoreWords;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.scores.RareClass;
 import io.tributary.common.store.Json;
 import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.internal.results.Measure;
+import io.tributary.coordinator.internal.results.Round;
+import io.tributary.coordinator.internal.results.RunResult;
+import io.tributary.coordinator.internal.results.Scored;
 import io.tributary.coordinator.internal.views.JobResults;
 import io.tributary.coordinator.internal.views.JobViews;
-import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.LedgerException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -45,7 +46,7 @@ public record JobScore(
   private static final Logger LOG = LoggerFactory.getLogger(JobScore.class);
 
   static Optional<JobScore> ofNewest(JobSpec job, List<RoundRecord> history) {
-    return first(job, backwards(history));
+    return of(RunResult.of(job, history));
   }
 
   /**
@@ -56,13 +57,11 @@ public record JobScore(
       if (job.analysis() != null) {
         return trees(job, view).flatMap(JobScore::ofTrees);
       }
-      boolean best =
-          JobViews.state(view) == ShownState.COMPLETED && job.keep() == JobSpec.Keep.BEST;
-      return first(
-          job,
-          backwards(ledger.records(view.runId()))
-              .map(JobScore::parsed)
-              .filter(record -> !best || Objects.equals(record.modelDigest(), view.modelDigest())));
+      return backwards(ledger.records(view.runId())) // so that only the newest are parsed
+          .map(json -> RunResult.of(job, view, List.of(parsed(json))))
+          .filter(result -> result.kept().isPresent())
+          .findFirst()
+          .flatMap(JobScore::of);
     } catch (UserErrorException | LedgerException e) {
       LOG.warn("the score of job {} cannot be read: {}", view.job(), e.getMessage());
       return Optional.empty();
@@ -100,40 +99,34 @@ public record JobScore(
                     .map(of -> new JobScore("RMSE", of.rmse(), null, false, null)));
   }
 
-  private static Optional<JobScore> first(JobSpec job, Stream<RoundRecord> records) {
-    if (job.analysis() != null || job.asksStatistics()) {
-      return Optional.empty();
-    }
-    return records
-        .filter(record -> record.heldOut() != null)
-        .findFirst()
+  private static Optional<JobScore> of(RunResult result) {
+    JobSpec job = result.job();
+    Measure main = result.main() == Measure.LOSS ? Measure.headline(job) : result.main();
+    return result
+        .kept()
+        .filter(any -> result.hasScores())
         .map(
-            record -> {
-              Scores scores = record.heldOut().scores();
-              boolean byAuc =
-                  scores != null
-                      && scores.majority() != null
-                      && RareClass.beside(scores.majorityAccuracy())
-                      && scores.auc() != null;
-              return new JobScore(
-                  byAuc ? "AUC" : Scores.headlineName(job.objective()),
-                  byAuc ? scores.auc() : JobFigures.score(record),
-                  ShownLoss.of(job, record),
-                  job.protectsRecords(),
-                  caveat(job, record, byAuc));
-            });
+            kept ->
+                new JobScore(
+                    // Programs read the name, so that of tokens stays "accuracy".
+                    main == Measure.ACCURACY ? "accuracy" : main.head(job),
+                    kept.all().value(main),
+                    kept.all().loss(),
+                    job.protectsRecords(),
+                    caveat(kept, main)));
   }
 
-  private static @Nullable String caveat(JobSpec job, RoundRecord record, boolean byAuc) {
-    Scores scores = record.heldOut().scores();
-    // Programs read the name, so it stays "accuracy".
-    if (scores != null && scores.majority() == null && ScoreWords.countsTokens(job)) {
+  private static @Nullable String caveat(Round kept, Measure main) {
+    Scored all = kept.all();
+    Double value = all.value(main);
+    Double baseline =
+        main == Measure.AUC ? Double.valueOf(0.5) : all.value(Measure.MAJORITY_ACCURACY);
+    if (main == Measure.ACCURACY && value != null && ScoreWords.countsTokens(kept.job())) {
       return "of single tokens";
     }
-    String verdict = scores == null ? null : byAuc ? scores.verdict() : scores.againstMajority();
-    return verdict != null && verdict.startsWith("no ")
-        ? "no better than " + (byAuc ? "chance" : "the majority")
-        : ClassFigures.coverage(job, record).orElse(null);
+    return value != null && baseline != null && value <= baseline
+        ? "no better than " + (main == Measure.AUC ? "chance" : "the majority")
+        : ClassFigures.coverage(kept.job(), kept.record()).orElse(null);
   }
 
   private static <T> Stream<T> backwards(List<T> list) {

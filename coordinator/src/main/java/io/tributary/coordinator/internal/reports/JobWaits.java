@@ -73,7 +73,7 @@ final class JobWaits {
     if (!reason.isEmpty() && "opening".equals(status.phase())) {
       return List.of("Secure aggregation is revealing the sum: " + reason);
     }
-    return reason.startsWith("waits") ? List.of("The job " + reason + ".") : List.of();
+    return reason.isEmpty() ? List.of() : List.of("The job " + reason + ".");
   }
 
   private static List<String> queued(JobView view, List<JobView> all) {

@@ -15,6 +15,8 @@ import io.tributary.common.page.Sheet.Section;
 import io.tributary.common.time.Durations;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.internal.results.Round;
+import io.tributary.coordinator.internal.results.RunResult;
 import io.tributary.coordinator.internal.scheduling.Sites;
 import io.tributary.coordinator.internal.views.JobResults;
 import io.tributary.coordinator.internal.views.JobViews;
@@ -45,14 +47,13 @@ public final class LiveSheet {
 
   private final JobSpec job;
   private final JobFigures figures;
-  private final JobCharts charts;
   private final VerifiedLog log;
   private final Section yaml;
   private List<Section> conclusion; // null until the job is completed
 
   // Of the history that was drawn last.
   private List<RoundRecord> history;
-  private List<Section> drawn;
+  private Map<String, String> troubles;
   private Section rounds;
   private Section settings;
 
@@ -67,7 +68,6 @@ public final class LiveSheet {
     JobRow row = JobFigures.named(ledger, name);
     this.job = row.spec();
     this.figures = new JobFigures(ledger, row);
-    this.charts = new JobCharts(job);
     this.log = new VerifiedLog(ledger, row, root);
     this.yaml = figures.yaml();
   }
@@ -104,27 +104,29 @@ public final class LiveSheet {
       JobDetails details, List<JobView> all, SortedMap<String, Sites.LastWord> words) {
     JobView view = details.job();
     JobStatus status = details.status();
+    RunResult result = RunResult.of(job, details);
+    Optional<RoundRecord> kept = result.kept().map(Round::record);
     if (!status.history().equals(history)) {
       int size = status.history().size();
-      List<RoundRecord> newest =
-          new ArrayList<>(status.history().subList(Math.max(0, size - LIVE_ROUNDS), size));
+      List<Round> newest =
+          new ArrayList<>(result.rounds().subList(Math.max(0, size - LIVE_ROUNDS), size));
       Collections.reverse(newest);
       history = status.history();
-      drawn = charts.draw(history);
+      troubles = result.troubles();
       rounds = figures.rounds(newest);
       settings = figures.settings(history);
     }
     Optional<Section> wait = JobWaits.of(view, status, all);
-    List<Section> sections = new ArrayList<>(List.of(head(view, status, wait.isPresent())));
+    List<Section> sections = new ArrayList<>(List.of(head(view, status, result, wait.isPresent())));
     sections.addAll(JobFigures.notes(JobViews.notesIn(details)));
     wait.or(() -> JobWaits.absent(view)).ifPresent(sections::add);
     sections.addAll(conclusion(view));
     JobCharts.columnTable(history).ifPresent(sections::add);
     if (!plotsMayLag(view)) {
-      curves = history.isEmpty() ? List.of() : drawn;
-      calibration = JobFigures.calibration(kept(view));
-      byClass = ClassFigures.table(job, kept(view), history);
-      answers = JobFigures.answers(kept(view));
+      curves = history.isEmpty() ? List.of() : new JobCharts(result).all();
+      calibration = JobFigures.calibration(kept);
+      byClass = ClassFigures.table(job, kept, history);
+      answers = JobFigures.answers(kept);
       plottedRound = history.isEmpty() ? -1 : history.get(history.size() - 1).round();
     }
 
@@ -155,11 +157,11 @@ public final class LiveSheet {
   }
 
   /** Leaves the job's reason out if the next section gives it. */
-  private Section head(JobView view, JobStatus status, boolean explainedBelow) {
+  private Section head(JobView view, JobStatus status, RunResult result, boolean explainedBelow) {
     ShownState state = JobViews.state(view);
     boolean running = state == ShownState.RUNNING;
 
-    Map<String, Cell> facts = figures.results(view, kept(view));
+    Map<String, Cell> facts = figures.results(view, result);
     if (running) {
       facts.putAll(
           facts(
@@ -212,7 +214,7 @@ public final class LiveSheet {
     boolean othersRun =
         all.stream()
             .anyMatch(other -> JobViews.state(other) == ShownState.RUNNING && !other.equals(view));
-    Map<String, String> errors = new HashMap<>(charts.troubles());
+    Map<String, String> errors = new HashMap<>(troubles);
     named.forEach(
         site -> errors.putIfAbsent(site, "")); // also one that has never connected has a row
     return LiveTables.sites(
@@ -223,24 +225,6 @@ public final class LiveSheet {
         errors,
         JobViews.state(view).isUnderWay() ? Look.BAD : Look.PLAIN,
         othersRun ? "no task of this job" : "idle");
-  }
-
-  /**
-   * The record of the job's model. The live history has only the newest rounds, so the best of them
-   * need not be the job's best.
-   */
-  private Optional<RoundRecord> kept(JobView view) {
-    ShownState state = JobViews.state(view);
-    boolean best =
-        job.keep() == JobSpec.Keep.BEST
-            && (state == ShownState.COMPLETED || state == ShownState.STOPPED);
-    for (int i = history.size() - 1; i >= 0; i--) {
-      RoundRecord record = history.get(i);
-      if (record.heldOut() != null && (!best || record.modelDigest().equals(view.modelDigest()))) {
-        return Optional.of(record);
-      }
-    }
-    return Optional.empty();
   }
 
   /** A completed job's result, or the warnings of its model. */

@@ -1,8 +1,10 @@
 package io.tributary.coordinator.internal.reports;
 
-import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.KebabCase;
 import io.tributary.common.page.tensorboard.Event;
-import io.tributary.coordinator.internal.views.ShownLoss;
+import io.tributary.coordinator.internal.results.Measure;
+import io.tributary.coordinator.internal.results.Round;
+import io.tributary.coordinator.internal.results.RunResult;
 import io.tributary.coordinator.job.RoundRecord;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
@@ -20,7 +22,7 @@ final class TensorBoardEvents {
   private TensorBoardEvents() {}
 
   /** TensorFlow's Event messages, each between its length and masked CRC32Cs. */
-  static byte[] of(JobSpec job, List<RoundRecord> history) {
+  static byte[] of(RunResult result) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     Consumer<Event.Builder> write =
         event -> {
@@ -43,7 +45,8 @@ final class TensorBoardEvents {
           }
         };
     write.accept(Event.newBuilder().setFileVersion("brain.Event:2"));
-    for (RoundRecord record : history.stream().filter(each -> each.heldOut() != null).toList()) {
+    for (Round round : result.rounds().stream().filter(Round::isEvaluated).toList()) {
+      RoundRecord record = round.record();
       Event.Builder event =
           Event.newBuilder()
               .setStep(record.round())
@@ -59,17 +62,14 @@ final class TensorBoardEvents {
                               .addValueBuilder()
                               .setTag(tag)
                               .setSimpleValue(known.floatValue()));
-      scalar.accept("held-out/loss", ShownLoss.of(job, record));
-      Optional.ofNullable(record.heldOut().scores())
-          .ifPresent(
-              scores -> {
-                scalar.accept("held-out/accuracy", scores.accuracy());
-                scalar.accept("held-out/auc", scores.auc());
-                scalar.accept("held-out/macro-f1", scores.macroF1());
-                scalar.accept("held-out/f1", scores.f1());
-                scalar.accept("held-out/rmse", scores.rmse());
-              });
-      scalar.accept("round/updates", JobFigures.updates(record));
+      for (Measure measure : Measure.values()) {
+        scalar.accept(
+            measure == Measure.TRAINING_LOSS
+                ? "training/loss"
+                : "held-out/" + KebabCase.of(measure),
+            round.all().value(measure));
+      }
+      scalar.accept("round/updates", round.updates());
       scalar.accept("round/seconds", record.seconds());
       scalar.accept("round/overhead-seconds", record.overheadSeconds());
       scalar.accept("round/bytes-up", record.bytesUp());

@@ -2,7 +2,6 @@ package io.tributary.coordinator.internal.reports;
 
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.ScoreWords;
 import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.page.Sheet;
@@ -11,9 +10,11 @@ import io.tributary.common.page.Sheet.Look;
 import io.tributary.common.page.Sheet.Section;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.internal.results.Measure;
+import io.tributary.coordinator.internal.results.Round;
+import io.tributary.coordinator.internal.results.RunResult;
 import io.tributary.coordinator.internal.views.ExternalValidation;
 import io.tributary.coordinator.internal.views.JobViews;
-import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.coordinator.job.RoundRecord;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,15 +42,16 @@ final class ValidationSections {
     JobSpec scoring = ValidationJob.planned(job);
     JobFigures figures = ofJob.with(scoring);
     JobView view = validation.job();
-    Optional<RoundRecord> record = validation.status().history().stream().findFirst();
+    RunResult result = RunResult.of(scoring, validation);
+    Optional<RoundRecord> record = result.kept().map(Round::record);
     Map<String, Cell> facts =
         Sheet.facts(
             "job", view.job(), "state", figures.state(JobViews.state(view), 0, view.reason()));
-    facts.putAll(figures.results(view, record));
+    facts.putAll(figures.results(view, result));
     facts.put("how", Cell.of(ExternalValidation.legend(job)));
     List<Section> parts = new ArrayList<>();
     JobWaits.absent(view).ifPresent(parts::add);
-    record.ifPresent(found -> parts.add(bySite(scoring, found.heldOut())));
+    result.kept().ifPresent(round -> parts.add(bySite(scoring, round)));
     parts.addAll(JobFigures.answers(record));
     parts.addAll(ClassFigures.table(scoring, record, List.of()));
     parts.addAll(JobFigures.calibration(record));
@@ -59,28 +61,25 @@ final class ValidationSections {
     return sections;
   }
 
-  private static Section bySite(JobSpec scoring, RoundRecord.HeldOut scored) {
+  private static Section bySite(JobSpec scoring, Round round) {
+    Measure score = Measure.headline(scoring);
+    List<List<Object>> rows = new ArrayList<>();
+    round
+        .bySite()
+        .forEach(
+            (site, own) ->
+                rows.add(
+                    Sheet.row(
+                        site,
+                        own.examples(),
+                        own.loss(),
+                        own.value(score),
+                        own.value(Measure.AUC),
+                        own.reason())));
     return JobFigures.table(
         "Sites",
-        List.of(
-            "site",
-            ScoreWords.unit(scoring),
-            "loss",
-            JobFigures.scoreName(scoring),
-            "AUC",
-            "remark"),
-        scored.sites().stream().map(site -> row(scoring, site)).toList());
-  }
-
-  private static List<Object> row(JobSpec scoring, RoundRecord.SiteLoss site) {
-    Optional<Scores> scores = Optional.ofNullable(site.scores());
-    return Sheet.row(
-        site.site(),
-        site.exampleCount(),
-        site.loss() == null ? null : ShownLoss.of(scoring, site.loss()),
-        scores.map(Scores::headline).orElse(null),
-        scores.map(Scores::auc).orElse(null),
-        site.reason());
+        List.of("site", ScoreWords.unit(scoring), "loss", score.head(scoring), "AUC", "remark"),
+        rows);
   }
 
   /** The job's own validation has sections of the same titles. */

@@ -1,7 +1,7 @@
 package io.tributary.coordinator.internal.views;
 
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.internal.ScoreWords;
+import io.tributary.coordinator.internal.results.Measure;
 import io.tributary.coordinator.job.RoundRecord;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -28,7 +28,10 @@ final class ContinuedScores {
     List<String> changes = new ArrayList<>();
     if (whole && before.scores() != null && after.scores() != null) {
       changes.add(
-          change(ScoreWords.headline(job), before.scores().headline(), after.scores().headline()));
+          change(
+              Measure.headline(job).head(job),
+              before.scores().headline(),
+              after.scores().headline()));
     }
     changes.add(change(job.protectsRecords() ? "noisy loss" : "loss", loss(old), loss(now)));
     return Optional.of(

@@ -8,6 +8,8 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.page.LargeChart;
 import io.tributary.common.page.Sheet;
 import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.internal.results.Measure;
+import io.tributary.coordinator.internal.results.RunResult;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobRow;
@@ -204,14 +206,14 @@ class LiveSheetTest {
   @Test
   void theCurveBeginsWithTheSolvedHeadAndNamesTheLossBeforeIt() {
     LargeChart loss =
-        (LargeChart)
-            new JobCharts(JOB)
-                .draw(
+        new JobCharts(
+                RunResult.of(
+                    JOB,
                     List.of(
                         Kinds.with(round(0, 4.5), "outcome", "initial"),
                         Kinds.with(round(0, 2), "outcome", "solved"),
-                        round(1, 1)))
-                .get(0);
+                        round(1, 1))))
+            .bySite(Measure.LOSS);
     assertThat(loss.lines().get(0).points()).map(Sheet.Point::value).containsExactly(2.0, 1.0);
     assertThat(loss.caption()).contains("the loss was 4.5");
   }

@@ -1,0 +1,113 @@
+package io.tributary.coordinator.internal.results;
+
+import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.job.JobSpec;
+import io.tributary.coordinator.internal.views.ShownLoss;
+import io.tributary.coordinator.job.RoundRecord;
+import io.tributary.coordinator.job.ShownRound;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One attempt at a round, with only the numbers that may be shown.
+ *
+ * @param seconds null where they were not measured
+ */
+public record Round(JobSpec job, RoundRecord record, @Nullable Double seconds) {
+  public Round(JobSpec job, RoundRecord record) {
+    this(job, record, record.seconds());
+  }
+
+  public int number() {
+    return record.round();
+  }
+
+  /** Returns its number, or "start" where round 0 has a solved head after it. */
+  public String name() {
+    return ShownRound.of(job, record.round(), record.outcome());
+  }
+
+  public boolean isInitial() {
+    return record.outcome().equals("initial");
+  }
+
+  /** Whether it is the head that is solved before round 1. */
+  public boolean isSolve() {
+    return record.outcome().equals(Exchanges.SOLVED);
+  }
+
+  public boolean isCommitted() {
+    return record.outcome().equals("committed");
+  }
+
+  public boolean isAborted() {
+    return record.outcome().equals("aborted");
+  }
+
+  public boolean isEvaluated() {
+    return record.heldOut() != null;
+  }
+
+  /** Returns the sites that have ended in a state, such as dropped. */
+  public List<RoundRecord.Site> sitesThatAre(String state) {
+    return record.sites().stream().filter(site -> site.state().equals(state)).toList();
+  }
+
+  public int updates() {
+    return sitesThatAre("folded").size();
+  }
+
+  /** Returns the evaluation at all sites together, or on the test set. */
+  public Scored all() {
+    RoundRecord.HeldOut held = record.heldOut();
+    return held == null
+        ? new Scored(null, null, trainingLoss(record.sites()), null, null, null, null)
+        : new Scored(
+            held.exampleCount(),
+            ShownLoss.of(job, held.loss()),
+            trainingLoss(record.sites()),
+            held.scores(),
+            held.rightAnswers(),
+            held.privacy(),
+            held.whyNoLoss());
+  }
+
+  /** Returns the evaluation at each site that was asked. */
+  public Map<String, Scored> bySite() {
+    Map<String, List<RoundRecord.Site>> trained =
+        record.sites().stream().collect(Collectors.groupingBy(RoundRecord.Site::site));
+    Map<String, Scored> sites = new LinkedHashMap<>();
+    for (RoundRecord.SiteLoss site :
+        isEvaluated() ? record.heldOut().sites() : List.<RoundRecord.SiteLoss>of()) {
+      sites.put(
+          site.site(),
+          new Scored(
+              site.exampleCount(),
+              ShownLoss.of(job, site.loss()),
+              trainingLoss(trained.getOrDefault(site.site(), List.of())),
+              site.scores(),
+              site.rightAnswers(),
+              null,
+              site.reason()));
+    }
+    return sites;
+  }
+
+  /** Returns the mean over the sites that tell it, by the weights of their updates. */
+  private static @Nullable Double trainingLoss(List<RoundRecord.Site> sites) {
+    double total = 0;
+    double weights = 0;
+    for (RoundRecord.Site site : sites) {
+      Double loss =
+          site.metrics() == null ? null : site.metrics().get(JobSpec.TRAINING_METRICS.get(0));
+      if (loss != null && site.weight() != null && Double.isFinite(loss)) {
+        total += loss * site.weight();
+        weights += site.weight();
+      }
+    }
+    return weights == 0 ? null : total / weights;
+  }
+}
