@@ -45,6 +45,7 @@ import time
 import traceback
 import urllib.parse
 import warnings
+import weakref
 from pathlib import Path
 from typing import Any, Callable, Iterator, Optional
 
@@ -131,6 +132,33 @@ def _command():
 def _complaint(errors: str) -> str:
     """The error among what the command wrote to its standard error."""
     return re.split(r"(?m)^tributary: ", errors.strip())[-1].split("\nUsage:")[0]
+
+
+def _flags(options: dict) -> "list[str]":
+    """Python's max_tokens=5 is the command's --max-tokens=5. A list repeats its flag, and only --think has a --no-."""
+    return [
+        f"--{flag}" if value is True else f"--no-{flag}" if value is False else f"--{flag}={value}"
+        for flag, values in ((name.replace("_", "-"), values) for name, values in options.items())
+        for value in (values if isinstance(values, (list, tuple)) else [values])
+        if value is not None and (value is not False or flag == "think")
+    ]
+
+
+def _call(words: "list[str]", environment: "dict | None" = None, result: "Path | None" = None) -> str:
+    """Returns a command's output. One that has written `result` has not failed. For warnings, see `_submitted`."""
+    done = subprocess.run(
+        [_command(), *words],
+        env=environment or _environment(),
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        encoding="utf-8",
+        errors="replace",
+    )
+    if done.returncode and not (result and result.exists()):
+        raise Error(_complaint(done.stderr) or f"`tributary {words[0]}` ended with exit code {done.returncode}")
+    for warning in re.findall(r"(?m)^(?:warning|tributary): (.*)", done.stderr) if words[1] != "submit" else []:
+        warnings.warn(_in_python_terms(warning, False), stacklevel=3)
+    return done.stdout
 
 
 def _in_python_terms(text: str, job_is_dict: bool) -> str:
@@ -907,9 +935,11 @@ def _names_pretrained(text: str) -> bool:
     return bool(re.search(r"""[\s{,]["']?from["']? *:""", block[0] if block else bare))
 
 
-def _scores(part):
+def _scores(part, metrics=None):
+    """The coordinator names every score in `metrics`. An older one has only `scores`."""
     scores = {name: value for name, value in part.get("scores", {}).items() if isinstance(value, float)}
-    return {"loss": part.get("loss"), **{re.sub("[A-Z]", r"_\g<0>", k).lower(): v for k, v in scores.items()}}
+    named = {re.sub("[A-Z]", r"_\g<0>", k).lower(): v for k, v in scores.items()}
+    return {"loss": part.get("loss"), **named, **(metrics or {})}
 
 
 def _held_out(record):
@@ -920,7 +950,11 @@ def _held_out(record):
 def _site_rows(record, own):
     at, sites = record["round"], _held_out(record).get("sites", [])
     return [
-        {**_scores(s), **own.get((s["site"], at), {}), "round": at, "site": s["site"], "examples": s.get("exampleCount")}
+        {
+            **_scores(s, record.get("siteMetrics", {}).get(s["site"])),
+            **own.get((s["site"], at), {}),
+            **{"round": at, "site": s["site"], "examples": s.get("exampleCount")},
+        }
         for s in sites
         if "loss" in s or s.get("state") == "summed"  # or such a site's last row would be of the untrained model
     ]
@@ -934,7 +968,7 @@ def _update_row(record, site):
 def _row(record, own):
     states = [site["state"] for site in record["sites"]]
     row = {"round": record["round"], "updates": states.count("folded"), "dropped": states.count("dropped")}
-    row.update(_scores(_held_out(record)))
+    row.update(_scores(_held_out(record), record.get("metrics")))
     means = {}
     for site in _site_rows(record, own):
         for name, value in own.get((site["site"], site["round"]), {}).items():
@@ -976,6 +1010,30 @@ def _duration(seconds: float) -> str:
     return f"{sixtieths // 60} {large}" + (f" {sixtieths % 60} {small}" if sixtieths % 60 else "")
 
 
+def _plain(value: Any) -> Any:
+    """NumPy's numbers and arrays are Python's, and anything else, such as a date, is its text."""
+    return value.tolist() if hasattr(value, "tolist") else str(value)
+
+
+def _answers(file: Path) -> "list[dict]":
+    """The rows that `tributary predict` has written, as JSON Lines or as CSV."""
+    with open(file, encoding="utf-8", newline="") as lines:
+        header = lines.readline()
+        lines.seek(0)
+        if header.rstrip().endswith("}"):
+            return [json.loads(line) for line in lines]
+        names, *rows = csv.reader(lines, delimiter=header.rstrip()[-len(",note")])
+    at = len(names) - 1 - names[::-1].index("prediction")
+    has_classes = names[at + 1].startswith("probability of ")
+
+    def value(column: int, cell: str) -> "str | float | None":
+        if column >= at and (names[column].startswith("probability of ") or (column == at and not has_classes)):
+            return float(cell.replace(",", ".")) if cell else None
+        return re.sub(r"^'(?=\s*[-+=@])", "", cell)  # the apostrophe was for spreadsheets
+
+    return [{names[column]: value(column, cell) for column, cell in enumerate(row)} for row in rows]
+
+
 class Run:
     """What a job has done.
 
@@ -983,10 +1041,14 @@ class Run:
     coordinator wrote down. digest: SHA-256 of the model. model: the trainer's own, trained (of `simulate`).
     statistics: a dict for each column, of `objective: statistics`. updates: a dict for each round and selected site.
     job: the job as a dict, with its defaults. model_history: the model's origin, its jobs and its privacy.
+    predict, generate and export use the model, unless it is your own trainer's.
     """
 
     job: "dict | None" = None
     model_history: "dict | None" = None
+    _models: "Path | None" = None  # the model's directory
+    _own_models: "Path | None" = None  # has one for each site, if they are personal
+    _download: "Callable[[Path], Any] | None" = None
 
     def __init__(self, records, own, digest, fetch):
         self.records, self.digest, self.model, self._fetch = records, digest, None, fetch
@@ -1029,6 +1091,85 @@ class Run:
                 f"the weights are not those of model {self.digest}: their file is damaged, or the job has moved on"
             )
         return _unflatten(_numpy().frombuffer(weights, "<f4").copy(), tensors)
+
+    def predict(self, data: Any, *, site: "str | None" = None, **options: Any) -> Any:
+        """Returns each row with its `prediction`, as dicts, or as a data frame if `data` is one.
+
+        data     a file or folder, a data frame, or a list of dicts or of texts.
+        site     whose personal model answers. Default: the shared model.
+        options  those of `tributary predict`: threshold=0.9, explain=True, max_tokens=50.
+        """
+        models = self._directory(site)
+        with tempfile.TemporaryDirectory() as scratch:
+            file, rows = data, None
+            if not isinstance(data, (str, os.PathLike)):
+                rows = data.astype(object).where(data.notna(), None).to_dict("records") if hasattr(data, "columns") else data
+                column = "prompt" if self._chats(models) else "text"
+                rows = [{column: row} if isinstance(row, str) else row for row in rows]
+                if not rows or not all(isinstance(row, dict) for row in rows) or isinstance(data, dict):
+                    raise Error(f"data is {data!r:.80} but must be a file, a data frame, or a list of dicts or of texts")
+                file = Path(scratch, "data.jsonl")
+                plain = ({name: None if value != value else value for name, value in row.items()} for row in rows)
+                file.write_text("".join(json.dumps(row, default=_plain) + "\n" for row in plain), encoding="utf-8")
+            out = Path(scratch, "answers.jsonl")
+            _call(["predict", f"--model={models}", f"--data={file}", f"--out={out}", *_flags(options)], result=out)
+            answers = _answers(out)
+        if rows is not None and len(rows) == len(answers):  # inputs keep their types
+            given = [{k: v for k, v in row.items() if k not in ("prediction", "note")} for row in rows]
+            answers = [{**answer, **row} for answer, row in zip(answers, given)]
+        return type(data)(answers, index=data.index) if hasattr(data, "columns") else answers
+
+    def generate(self, prompt: "str | list[str]", *, site: "str | None" = None, **options: Any) -> "str | list[str]":
+        """Returns a language model's text for a prompt, or a list of texts for a list.
+
+        options  those of `tributary generate`: temperature=0, max_tokens=50, system="…". A chat model answers,
+                 and with chat=False it continues the text.
+        """
+        models = self._directory(site)
+        prompts = [prompt] if isinstance(prompt, str) else list(prompt)
+        flags = _flags({"chat": self._chats(models), **options, "prompt": prompts, "output": "json"})
+        said = _call(["generate", f"--model={models}", *flags])
+        texts = [each["text"] for each in json.loads(said.rstrip("\n").rpartition("\n")[2])["texts"]]
+        return texts[0] if isinstance(prompt, str) else texts
+
+    def export(
+        self, out: "str | os.PathLike[str]", format: str = "tributary", *, site: "str | None" = None, **options: Any
+    ) -> Path:
+        """Writes the model in a format of `tributary model export`, such as "peft" or "gguf", and returns its path."""
+        _call(["model", "export", f"--model={self._directory(site)}", *_flags({**options, "format": format, "out": out})])
+        return Path(out)
+
+    def _chats(self, models: Path) -> bool:
+        base = json.loads(_call(["model", "show", f"--model={models}", "--output=json"]))["summary"].get("base") or {}
+        return bool(base.get("chatFormat")) or any("answer_accuracy" in row for row in self.rounds + self.by_site)
+
+    def _temporary_directory(self) -> Path:
+        """A directory that lasts as long as this run."""
+        undo = contextlib.ExitStack()
+        weakref.finalize(self, undo.close)
+        scratch = _scratch(tempfile.gettempdir()) if hasattr(os, "fork") else tempfile.TemporaryDirectory()
+        return Path(undo.enter_context(scratch))
+
+    def _directory(self, site: "str | None") -> Path:
+        if site is not None:
+            sites = sorted(path.name for path in self._own_models.glob("*")) if self._own_models else []
+            if self._own_models is None or site not in sites:
+                raise Error(f"site is {site!r}, but the personal models here are those of: {', '.join(sites) or 'no site'}")
+            self._directory(None)
+            return self._own_models / site
+        if self._models is None and self._download:
+            models = self._temporary_directory() / "model"
+            self._download(models)
+            self._models = models
+        if self._models is None:
+            raise Error("the model of this run is your own trainer's: use run.model or run.weights")
+        try:
+            digest = json.loads((self._models / "model.json").read_bytes())["digest"]
+        except OSError:
+            raise Error(f"the model in {self._models} is gone: out= or export() keeps one for later") from None
+        if digest != self.digest:
+            raise Error(f"the job has moved on from model {self.digest[:12]} to {digest[:12]}: use its newer Run")
+        return self._models
 
     def __repr__(self):
         return f"<Run {_line(self._kept()) if self.rounds else 'without rounds'}  model {str(self.digest)[:12]}>"
@@ -1184,9 +1325,13 @@ class Federation:
 
     def _submit_pretrained(self, file: Path) -> str:
         """The admin API takes resolved jobs only. The command resolves `model.from`, and uploads the base model."""
+        said = self._job_command("a job with model.from cannot go to", "submit", f"--job={file}", "--output=json")
+        return self._submitted(json.loads(said))
+
+    def _job_command(self, otherwise: str, *words: str) -> str:
         if not self._options:
             raise Error(
-                f"a job with model.from cannot go to {self.url} by the token alone: give Federation the coordinator's"
+                f"{otherwise} {self.url} by the token alone: give Federation the coordinator's"
                 " YAML file as config=, or its https:// address and an identity"
             )
         options, environment = self._options, _environment()
@@ -1198,17 +1343,7 @@ class Federation:
             others = os.environ.get("NO_PROXY") or os.environ.get("no_proxy")  # the hub may need a proxy
             direct = ",".join(filter(None, [others, urllib.parse.urlsplit(self.url).hostname]))
             environment.update(NO_PROXY=direct, no_proxy=direct)
-        done = subprocess.run(
-            [_command(), "job", "submit", f"--job={file}", "--output=json", *options],
-            env=environment,
-            stdin=subprocess.DEVNULL,
-            capture_output=True,
-            encoding="utf-8",
-            errors="replace",
-        )
-        if done.returncode:
-            raise Error(_complaint(done.stderr) or f"`tributary job submit` ended with exit code {done.returncode}")
-        return self._submitted(json.loads(done.stdout))
+        return _call(["job", *words, *options], environment)
 
     def pause(self, job):
         """Holds a job back."""
@@ -1272,6 +1407,7 @@ class Federation:
         summary = self._ask("GET", "jobs", job)["job"]
         run = Run(self._records(job, 0), {}, summary.get("modelDigest"), fetch)
         run.summary = summary
+        run._download = lambda out: self._job_command("a model cannot come from", "fetch", job, f"--out={out}")
         with contextlib.suppress(Error):  # an older coordinator does not tell
             run.job = self._ask("GET", "jobs", job, "spec")
             run.model_history = self._ask("GET", "jobs", job, "history") or None
@@ -1679,8 +1815,11 @@ class _Simulation:
         with contextlib.suppress(FileNotFoundError):  # statistics have none, and an older program writes none
             run.model_history = json.loads((models / "tributary_history.json").read_bytes())
         if summary.get("testLoss") is not None and run.job.get("evaluate", {}).get("on") != "test":
-            tested = _scores({"loss": summary["testLoss"], "scores": summary.get("testScores") or {}})
+            tested = _scores({"loss": summary["testLoss"], "scores": summary.get("testScores") or {}}, summary.get("testMetrics"))
             run._kept().update({f"test_{name}": value for name, value in tested.items()})
+        if not self.model:
+            kept = self.out if self.state_directory == self.out else self.out.rename(run._temporary_directory() / "run")
+            run._models, run._own_models = kept / models.relative_to(self.out), kept / "finished"
         if not self.quiet:
             out = self.out if self.state_directory == self.out else None
             print("\n".join(_ending(run, 0 if is_first else run._kept()["round"], out)), flush=True)
@@ -1700,8 +1839,9 @@ def _ending(run: Run, kept_round: int, out: "Path | None") -> "list[str]":
     if run.job.get("keep") == "best":
         lines.append(f"kept the model of round {kept_round}, the best")
     lines += re.findall(r"(?m)^warning: .*", run.summary.get("remark") or "")
-    files = f"the report is {out / 'report.html'}" if out else "out= would also keep a report"
-    return [*lines, f"The Run has the model in .weights and the rounds in .frame(); {files}."]
+    uses = "can .predict(), .generate() and .export()," if run._models else "has the model in .weights"
+    files = f"the report is {out / 'report.html'}" if out else "out= would keep the model and a report on disk"
+    return [*lines, f"The Run {uses} and has the rounds in .frame(); {files}."]
 
 
 def simulate(job, sites=None, trainer=None, *, data=None, labels=None, out=None, quiet=False, **options):

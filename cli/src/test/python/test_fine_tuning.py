@@ -1,10 +1,14 @@
 """Jobs with model.from through examples/python/tributary.py. PythonFineTuningIT runs them."""
 
+import csv
+import gc
 import json
 import os
+import pickle
 import subprocess
 import tempfile
 import unittest
+import warnings
 from pathlib import Path
 
 import tributary
@@ -61,6 +65,38 @@ class FineTuning(unittest.TestCase):
         run = tributary.simulate("jobs/job.yaml", data="sites", quiet=True)
         self.assertEqual({row["site"] for row in run.by_site}, {"north", "south"})
 
+    def test_a_run_uses_its_model_until_it_is_deleted(self) -> None:
+        run = tributary.simulate(JOB, data="sites", quiet=True)
+        texts = ["review 3 of the north", "=1+1"]
+        answers = run.predict(texts)
+        self.assertEqual([row["text"] for row in answers], texts)
+        Path("new.csv").write_text("\n".join(["text", *texts]))
+        self.assertEqual(run.predict("new.csv"), answers)
+        command(f"predict --model {run.export('deployed')} --data new.csv --out answers.csv")
+        with open("answers.csv") as lines:
+            for row, written in zip(answers, csv.DictReader(lines), strict=True):
+                self.assertEqual(row["prediction"], written["prediction"])
+                self.assertEqual(row["probability of good"], float(written["probability of good"]))
+        self.assertLessEqual({"macro_f1", "accuracy", "training_loss"}, set(run.rounds[-1]))
+        with self.assertRaisesRegex(tributary.Error, "those of: no site"):
+            run.predict(texts, site="north")
+        copied = pickle.loads(pickle.dumps(run))
+        self.assertEqual(copied.predict(texts), answers)
+        del run
+        gc.collect()
+        with self.assertRaisesRegex(tributary.Error, "is gone: out="):
+            copied.predict(texts)
+
+    def test_a_site_answers_from_its_personal_model(self) -> None:
+        model = {"from": "jobs/tiny", "tuning": {"kind": "lora"}, "personal": ["*.lora.up"]}
+        job = {"rounds": 2, "model": model, "local": {"steps": 20, "batch_size": 4, "learning_rate": 0.05}}
+        run = tributary.simulate(job, data="sites", quiet=True)
+        with self.assertWarnsRegex(UserWarning, "personal"):
+            shared = run.generate("review", temperature=0, max_tokens=12)
+        with warnings.catch_warnings():
+            warnings.simplefilter("error")
+            self.assertNotEqual(run.generate(["review"], site="north", temperature=0, max_tokens=12)[0], shared)
+
     def test_a_federation_gives_the_simulated_model(self) -> None:
         for words in ("init", "issue --site north", "issue --site south", "issue --operator ada"):
             command(f"certs {words}")
@@ -82,6 +118,7 @@ class FineTuning(unittest.TestCase):
         real, simulated = remote.follow(remote.submit(job)), tributary.simulate(job, data="sites", quiet=True)
         self.assertEqual(real.digest, simulated.digest)
         self.assertEqual(list(real.weights), list(simulated.weights))
+        self.assertEqual(real.predict(["a review"]), simulated.predict(["a review"]))
         with self.assertRaisesRegex(tributary.Error, "^[^\n]*no directory"):
             remote.submit({**JOB, "model": {"from": "./no/such/model"}})
 

@@ -113,6 +113,7 @@ final class UpdateExplanationTest {
                     "privacy.score_total",
                     "privacy.score_noise",
                     "privacy.renyi_costs",
+                    "privacy.ranked_pairs",
                     "training_classes",
                     "threshold_counts",
                     "whole_answers",

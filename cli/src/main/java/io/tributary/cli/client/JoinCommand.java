@@ -6,6 +6,7 @@ import io.tributary.cli.job.NextSteps;
 import io.tributary.cli.options.LayoutOptions;
 import io.tributary.cli.progress.Activity;
 import io.tributary.cli.progress.LiveLine;
+import io.tributary.cli.progress.Screen;
 import io.tributary.client.DataReport;
 import io.tributary.client.SiteConfig;
 import io.tributary.client.SitePolicy;
@@ -186,7 +187,7 @@ public final class JoinCommand extends Verb {
 
   private void explain(SiteConfig config, Path file) {
     List<String> columns = config.policy().columns();
-    out()
+    Screen.wrapping(out())
         .printf(
             """
 
@@ -219,7 +220,7 @@ public final class JoinCommand extends Verb {
   private final class Printer implements JoinListener {
     @Override
     public void found(String what, String finding) {
-      out().printf("%-12s %s%n", what, finding);
+      out().println(Screen.labelled("%-12s ".formatted(what), finding));
     }
 
     @Override

@@ -18,6 +18,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.Json;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.common.tls.SiteName;
+import io.tributary.coordinator.internal.results.RunResult;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.job.RoundRecord;
@@ -155,9 +156,17 @@ abstract class Demo<R> {
         look(federation, status).ifPresent(table::note);
         TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
       }
-      table.show(records(home));
+      List<RoundRecord> records = records(home);
+      table.show(records);
       LiveLine.show("stopping the sites");
       JobSummary summary = summary(coordinator);
+      RunResult.of(readJob(home.job()), records)
+          .keeping(summary.modelDigest())
+          .kept()
+          .filter(kept -> kept.number() < summary.rounds())
+          .ifPresent(
+              kept ->
+                  table.note("The job keeps its best model, that of round " + kept.number() + "."));
       for (String client : clients) {
         if (!federation.process(client).await(LONGEST_END)) {
           String what = home.sites().contains(client) ? "site " : "";

@@ -2,7 +2,7 @@ package io.tributary.cli.demo;
 
 import io.tributary.cli.progress.Screen;
 import io.tributary.common.job.JobSpec;
-import io.tributary.coordinator.internal.results.Measure;
+import io.tributary.common.job.internal.Measure;
 import io.tributary.coordinator.internal.results.Round;
 import io.tributary.coordinator.internal.results.RoundsTable;
 import io.tributary.coordinator.job.RoundRecord;

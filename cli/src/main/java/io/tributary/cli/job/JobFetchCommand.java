@@ -1,5 +1,6 @@
 package io.tributary.cli.job;
 
+import io.tributary.cli.model.ModelHome;
 import io.tributary.cli.options.NewOutput;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
@@ -65,6 +66,7 @@ final class JobFetchCommand extends JobCommand.OneJob {
                     (done, total) ->
                         progress.at("fetching the model: MB", megabytes(done), megabytes(total))));
     LiveLine.finish();
+    ModelHome.warnIfPersonal(spec, err());
     Map<String, Object> json = Json.fields(job);
     json.put("directory", directory.toAbsolutePath().toString());
     return output.print(json, text -> describe(text, job, spec, directory));

@@ -86,6 +86,9 @@ abstract class JobQuestion extends CoordinatorQuestion {
     history.ifPresent(known -> json.put("modelHistory", known.fields()));
     result.ifPresent(found -> json.put(AnalysisReport.KEY, found.analysis()));
     warning.ifPresent(why -> json.put("warning", why));
+    if (answer instanceof JobDetails details) {
+      json.put("metrics", RunResult.of(spec, details).after().metrics());
+    }
     return output.print(
         json,
         out -> {

@@ -1,8 +1,8 @@
 package io.tributary.cli.job;
 
 import io.tributary.common.analysis.methods.AnalysisState;
+import io.tributary.common.history.ModelUse;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.internal.ModelUse;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDirectory;
@@ -13,6 +13,7 @@ import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.views.JobResults;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.JobSummary;
+import io.tributary.simulation.virtual.OwnModels;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -77,7 +78,11 @@ public final class NextSteps {
 
   /** The lines that say what to do with the directory of {@code simulate --out}. */
   public static List<String> afterSimulation(JobSpec job, Path out) {
-    if (onlySitesCanUse(job)) {
+    if (job.model().personal() != null) {
+      return List.of(
+          "That model lacks the personal tensors. Each site's own is in %s."
+              .formatted(shown(out.resolve(OwnModels.DIRECTORY).resolve("SITE"))));
+    } else if (onlySitesCanUse(job)) {
       return List.of();
     }
     List<String> lines = new ArrayList<>(List.of("What next:"));

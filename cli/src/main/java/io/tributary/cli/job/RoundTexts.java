@@ -3,16 +3,16 @@ package io.tributary.cli.job;
 import io.tributary.cli.progress.Screen;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
+import io.tributary.common.job.internal.Measure;
+import io.tributary.common.job.internal.Measured;
 import io.tributary.common.job.internal.ScoreWords;
+import io.tributary.common.job.internal.Scored;
 import io.tributary.common.page.Sheet;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
-import io.tributary.coordinator.internal.results.Measure;
-import io.tributary.coordinator.internal.results.Measured;
 import io.tributary.coordinator.internal.results.Round;
 import io.tributary.coordinator.internal.results.RoundsTable;
 import io.tributary.coordinator.internal.results.RunResult;
-import io.tributary.coordinator.internal.results.Scored;
 import io.tributary.coordinator.internal.views.ScoredSites;
 import io.tributary.coordinator.job.AnswerShares;
 import io.tributary.coordinator.job.RoundRecord;
@@ -189,8 +189,9 @@ final class RoundTexts {
         .ifPresent(
             shares ->
                 out.printf(
-                    "%nThe model of round %s has an answer accuracy of %s.%n%n%s%n",
+                    "%nThe model of round %s has an answer accuracy %s %s.%n%n%s%n",
                     round.number(),
+                    round.all().answers() == null ? "that is" : "of",
                     shares.pooled(),
                     new Sheet(shares.sections()).terminal().stripTrailing()));
   }

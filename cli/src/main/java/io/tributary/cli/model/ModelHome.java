@@ -38,6 +38,7 @@ public final class ModelHome {
 
   /** Warns if the model is only a checkpoint on the way to its job's result. */
   public static void warnIfUnfinished(Path model, ModelDescription description, PrintWriter err) {
+    ask(model, jobs -> jobs.spec(description.run())).ifPresent(job -> warnIfPersonal(job, err));
     ask(model, jobs -> jobs.job(description.run()).job())
         .filter(job -> !job.state().equalsIgnoreCase(JobState.COMPLETED.name()))
         .ifPresent(
@@ -48,6 +49,14 @@ public final class ModelHome {
                     OneLine.of(job.job()),
                     description.round(),
                     job.rounds()));
+  }
+
+  public static void warnIfPersonal(JobSpec job, PrintWriter err) {
+    if (job.model().personal() != null) {
+      err.printf(
+          "warning: job %s has model.personal, and the coordinator's model has these tensors untrained: take a site's model, under finished/ in its home or in a simulation's --out%n",
+          job.name());
+    }
   }
 
   private static <T> Optional<T> ask(Path model, Function<JobReader, T> question) {

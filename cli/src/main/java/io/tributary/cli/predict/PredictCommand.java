@@ -190,12 +190,6 @@ final class PredictCommand extends Verb {
     if (multiLabel && threshold == null) {
       err().println(TestScores.thresholdRemark(asked.threshold()) + " --threshold sets another.");
     }
-    if (ModelHome.job(asked).map(job -> job.model().personal()).isPresent()) {
-      err()
-          .printf(
-              "warning: job %s has model.personal, and the coordinator's model has these tensors untrained: take the model under finished/ in a site's home%n",
-              OneLine.of(description.run()));
-    }
     ModelHome.warnIfUnfinished(model, description, err());
     tellCaveats(asked);
     useAllCores(description.config());

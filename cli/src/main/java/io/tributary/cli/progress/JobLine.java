@@ -60,7 +60,7 @@ public final class JobLine {
   /** What is said by a process whose children the coordinator and its sites are. */
   public static Latest of(AdminClient coordinator, int sites) {
     JobLine line = new JobLine(sites);
-    Activity starting = Activity.working("starting a coordinator and " + sites + " sites");
+    Activity starting = Activity.working("starting " + sites + " sites");
     return new Latest(
         starting,
         () ->

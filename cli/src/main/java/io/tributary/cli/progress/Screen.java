@@ -48,6 +48,15 @@ public final class Screen {
     return new PrintWriter(new Lines(out, width), true);
   }
 
+  /** Returns a sentence behind its label, and wraps it in its own column if a person reads it. */
+  public static String labelled(String label, String sentence) {
+    return label
+        + (isWatched()
+            ? wrap(sentence, Measured.WIDTH - label.length())
+                .replace("\n", "\n" + " ".repeat(label.length()))
+            : sentence);
+  }
+
   /** Breaks a sentence between its words, and indents all lines but the first. */
   static String wrap(String line, int width) {
     if (line.length() <= width || NO_SENTENCE.matcher(line).find()) {

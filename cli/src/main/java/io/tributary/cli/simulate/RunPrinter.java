@@ -18,7 +18,7 @@ import io.tributary.common.job.internal.ScoreWords;
 import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.model.TuningRules;
 import io.tributary.common.program.Trait;
-import io.tributary.coordinator.job.AnswerShares;
+import io.tributary.coordinator.internal.results.RoundsTable;
 import io.tributary.simulation.run.RunListener;
 import io.tributary.simulation.run.RunOutcome;
 import io.tributary.simulation.run.Workers;
@@ -140,7 +140,7 @@ final class RunPrinter implements RunListener {
               "%s: loss %.4f%s%s",
               test,
               outcome.test().loss(),
-              AnswerShares.after("; ", outcome.test().rightAnswers()),
+              RoundsTable.counts(job, outcome.test().scored(), "; "),
               scores == null ? "" : "; " + ScoreWords.sentence(job, scores)));
     }
     if (outcome.externalValidation() != null) {

@@ -1,8 +1,6 @@
 package io.tributary.client.data;
 
 import io.tributary.client.data.internal.files.DataErrors;
-import io.tributary.common.analysis.SiteRows;
-import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.wire.SiteCheck;
 import java.util.ArrayList;
@@ -129,12 +127,9 @@ public final class TableColumns {
     return new SiteData(exact, rows);
   }
 
-  /** Returns the {@link #values} as a job's rows. */
-  public SiteRows rows(JobSpec job) {
-    SiteRows all = new SiteRows(job.analysis(), values());
-    return job.data().patientIds() == null
-        ? all
-        : all.ofPatients(IntStream.of(rows).mapToLong(exact::patient).toArray());
+  /** Returns a number for each row, which the rows of one patient share. */
+  public long[] patients() {
+    return IntStream.of(rows).mapToLong(exact::patient).toArray();
   }
 
   /** How the analysis reads the table. */

@@ -6,6 +6,7 @@ import io.tributary.common.base.Submission;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.keys.SiteValues;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.Label;
 import io.tributary.common.program.AnalysisProgram;
@@ -44,17 +45,11 @@ public final class OlderTables {
         && job.data().features().stream().anyMatch(feature -> feature.tails() != null);
   }
 
-  public static JobSpec withoutTails(JobSpec job) {
-    List<Feature> features =
-        job.data().features().stream().map(each -> Kinds.with(each, "tails", null)).toList();
-    return Kinds.with(job, "data", Kinds.with(job.data(), "features", features));
-  }
-
   /** Returns a model's job for 0.4.0; empty if its initial weights were fitted with tails. */
   static Optional<JobSpec> inVersion3(JobSpec job) {
     return Optional.of(job)
         .filter(any -> !hasTails(job) || job.model().initialWeights() == null)
-        .map(OlderTables::withoutTails)
+        .map(SiteValues::withoutTails)
         .map(plain -> Kinds.with(plain, "data", Kinds.with(plain.data(), "patient-ids", null)));
   }
 

@@ -41,7 +41,7 @@ final class Html {
             hash,
             escaped(sections.get(0).title()),
             style,
-            sections.stream().map(Section::html).collect(Collectors.joining("\n")));
+            Placed.of(sections).stream().map(Placed::html).collect(Collectors.joining("\n")));
   }
 
   static String head(String title, Cell state, List<String> verbs, Map<String, Cell> facts) {
@@ -51,19 +51,18 @@ final class Html {
       out.append(button(verb, title));
     }
     cell(Cell.of(state.text(), state.look()), "p role=status", out.append("</div>"));
+    return out + "</p>" + bar(state.done(), state.total()) + scoresFirst(facts) + "</section>";
+  }
+
+  private static String scoresFirst(Map<String, Cell> facts) {
     Map<String, Cell> scores = new LinkedHashMap<>();
     Map<String, Cell> others = new LinkedHashMap<>();
     facts.forEach((name, cell) -> (cell.look() == Look.SCORE ? scores : others).put(name, cell));
-    return out
-        + "</p>"
-        + bar(state.done(), state.total())
-        + (scores.isEmpty() ? "" : list(scores))
-        + list(others)
-        + "</section>";
+    return (scores.isEmpty() ? "" : list(scores)) + list(others);
   }
 
   static String facts(String title, Map<String, Cell> facts) {
-    return "<section><h2>" + escaped(title) + "</h2>" + list(facts) + "</section>";
+    return "<section><h2>" + escaped(title) + "</h2>" + scoresFirst(facts) + "</section>";
   }
 
   static String table(
@@ -111,7 +110,10 @@ final class Html {
     boolean urgent = look == Look.WARN || look == Look.BAD;
     StringBuilder out =
         new StringBuilder(
-            (urgent ? "<section class=notice>" : "<section>") + "<h2>" + escaped(title) + "</h2>");
+            (urgent ? "<section class=notice>" : "<section class=note>")
+                + "<h2>"
+                + escaped(title)
+                + "</h2>");
     paragraphs.forEach(paragraph -> cell(Cell.of(paragraph, look), "p", out));
     return out + "</section>";
   }

@@ -42,7 +42,7 @@ final class LiveSheets {
   private record View(String job, String site, Set<String> studies) {}
 
   /** A sheet, and each of its sections as a string of JSON. */
-  private record Drawn(long tick, List<Sheet.Section> sections, List<byte[]> json) {}
+  private record Drawn(long tick, List<Placed> sections, List<byte[]> json) {}
 
   private final PageServer.Subject subject;
   private final Semaphore seats = new Semaphore(MAX_VIEWERS);
@@ -135,14 +135,14 @@ final class LiveSheets {
     if (before.tick() >= tick) {
       return before.json();
     }
-    List<Sheet.Section> sections = List.of();
+    List<Placed> sections = List.of();
     try {
-      sections = sheet(visitor, job).sections();
+      sections = Placed.of(sheet(visitor, job).sections());
     } catch (RuntimeException e) {
       LOG.debug("the page is not drawn now", e);
     }
     List<byte[]> json = new ArrayList<>();
-    for (Sheet.Section section : sections) {
+    for (Placed section : sections) {
       int at = json.size();
       boolean known = at < before.sections().size() && section.equals(before.sections().get(at));
       json.add(known ? before.json().get(at) : Json.MAPPER.writeValueAsBytes(section.html()));

@@ -18,7 +18,9 @@ public record ProbabilityPlot(
     /** Dots with bars, over time: steps would suggest that nothing happened in between. */
     THINNED_SURVIVAL,
     /** Dots with bars, beside the diagonal. */
-    CALIBRATION
+    CALIBRATION,
+    /** A line through the points, beside the diagonal. */
+    ROC
   }
 
   /** A probability and its interval at one place. */
@@ -52,7 +54,7 @@ public record ProbabilityPlot(
 
   @Override
   public String html() {
-    boolean survival = kind != Kind.CALIBRATION;
+    boolean survival = kind == Kind.SURVIVAL || kind == Kind.THINNED_SURVIVAL;
     int right = LEFT + (BOTTOM - TOP) * (survival ? 2 : 1);
     double most =
         curves.stream()
@@ -78,6 +80,17 @@ public record ProbabilityPlot(
           kind == Kind.SURVIVAL
               ? steps(points, Svg.STYLES.get(i), x, y)
               : dots(points, Svg.STYLES.get(i), x, y));
+      for (int at = 1; kind == Kind.ROC && at < points.size(); at++) {
+        Point from = points.get(at - 1);
+        Point to = points.get(at);
+        out.append(
+            Svg.line(
+                Svg.STYLES.get(i),
+                x.place(from.at()),
+                y.place(from.value()),
+                x.place(to.at()),
+                y.place(to.value())));
+      }
       legend.append(Svg.key(i, curves.get(i).name()));
     }
     int height = BOTTOM + 42;

@@ -32,7 +32,7 @@ final class ReportFiles {
     files.put(html, sheet.html().getBytes(StandardCharsets.UTF_8));
     files.put(html.resolveSibling(stem + ".md"), sheet.markdown().getBytes(StandardCharsets.UTF_8));
     for (Section section : sheet.sections()) {
-      if (section instanceof Table table) {
+      if ((section instanceof Sheet.CsvOnly only ? only.table() : section) instanceof Table table) {
         files.put(
             html.resolveSibling(
                 stem

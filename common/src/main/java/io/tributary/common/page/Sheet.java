@@ -7,8 +7,10 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.IntStream;
 
 /**
  * What a page or a report shows, as plain values. Only this package makes HTML, Markdown and CSV of
@@ -16,6 +18,9 @@ import java.util.Objects;
  * sheet, and calls {@link #write}.
  */
 public record Sheet(List<Section> sections) {
+  /** Nobody can count more zeros, so a smaller number gets an exponent. */
+  private static final int MAX_DECIMALS = 7;
+
   /** One part; equal parts look the same. */
   public sealed interface Section {
     /** Its heading. */
@@ -144,12 +149,42 @@ public record Sheet(List<Section> sections) {
 
     @Override
     public String html() {
-      return Html.table(title, heads, rows, collapsed);
+      Table filled = withoutEmptyColumns();
+      return Html.table(title, filled.heads, filled.rows, collapsed);
     }
 
     @Override
     public String markdown() {
-      return Markdown.table(heads, rows);
+      Table filled = withoutEmptyColumns();
+      return Markdown.table(filled.heads, filled.rows);
+    }
+
+    private Table withoutEmptyColumns() {
+      int[] filled =
+          IntStream.range(0, heads.size())
+              .filter(
+                  column ->
+                      column == 0
+                          || rows.isEmpty()
+                          || rows.stream()
+                              .anyMatch(
+                                  row ->
+                                      column >= row.size()
+                                          || !Cell.of(row.get(column)).text().matches("-?")))
+              .toArray();
+      return filled.length == heads.size()
+          ? this
+          : new Table(
+              title,
+              IntStream.of(filled).mapToObj(heads::get).toList(),
+              rows.stream()
+                  .map(
+                      row ->
+                          IntStream.of(filled)
+                              .filter(column -> column < row.size())
+                              .mapToObj(row::get)
+                              .toList())
+                  .toList());
     }
 
     @Override
@@ -184,6 +219,32 @@ public record Sheet(List<Section> sections) {
     }
   }
 
+  /** Begins a tab, which holds the sections up to the next one. Print and Markdown show all. */
+  public record Tab(String name) implements Drawing {
+    @Override
+    public String title() {
+      return "";
+    }
+
+    @Override
+    public String html() {
+      return "";
+    }
+  }
+
+  /** A table that is only written as CSV, in place of a shown one with its title. */
+  public record CsvOnly(Table table) implements Drawing {
+    @Override
+    public String title() {
+      return table.title();
+    }
+
+    @Override
+    public String html() {
+      return "";
+    }
+  }
+
   /** Paragraphs. */
   public record Prose(String title, Look look, List<String> paragraphs) implements Section {
     @Override
@@ -202,9 +263,9 @@ public record Sheet(List<Section> sections) {
     }
   }
 
-  /** A section that only HTML shows. Its numbers belong into a table too. */
+  /** A section that Markdown does not show. Its numbers belong into a table too. */
   public sealed interface Drawing extends Section
-      permits Chart, LargeChart, Bars, ForestPlot, ProbabilityPlot {
+      permits Chart, LargeChart, Bars, ForestPlot, ProbabilityPlot, Tab, CsvOnly {
     @Override
     default String markdown() {
       return "";
@@ -287,9 +348,11 @@ public record Sheet(List<Section> sections) {
     }
     // Rounded first: a double's exact digits are many, and a live page has a hundred numbers.
     int scale = (int) Math.min(300, 3 - Math.floor(Math.log10(Math.abs(value))));
-    return BigDecimal.valueOf(Math.round(value * Math.pow(10, scale)), scale)
-        .stripTrailingZeros()
-        .toPlainString();
+    BigDecimal rounded =
+        BigDecimal.valueOf(Math.round(value * Math.pow(10, scale)), scale).stripTrailingZeros();
+    return rounded.scale() <= MAX_DECIMALS
+        ? rounded.toPlainString()
+        : String.format(Locale.ROOT, "%." + (rounded.precision() - 1) + "e", rounded);
   }
 
   /** One file of HTML that needs no other, and runs no script. */

@@ -10,7 +10,7 @@ import org.jspecify.annotations.NullMarked;
 /**
  * Everything that can leave a site about its data. The steward's review and the model card print
  * these sentences, and {@code DisclosureTest} holds the manual to them. A model's history stores
- * the names.
+ * the names, so a sentence never grows: what a later release sends gets a name of its own.
  */
 @NullMarked
 public enum Disclosure {
@@ -22,9 +22,9 @@ public enum Disclosure {
   NOISY_HEAD_SUMS(
       "Solving a last layer under differential privacy sends sums with noise: the counts of the classes, the mean and spread of the records' vectors, gradients and errors."),
   POOLED_COUNTS(
-      "With privacy.least-cell, the persons of each class and value, and the validation scores, leave only in masked sums, as does whether the site refuses similar rows. A site tells the size of its validation set, and for a numeric label its first loss."),
+      "With privacy.least-cell, the persons of each class and value, and the validation scores, leave only in masked sums. A site tells the size of its validation set, and for a numeric label its first loss."),
   OWN_SCORES(
-      "With privacy.least-cell, a site without a steward also tells its own scores, if it would take the same job without secure aggregation."),
+      "With privacy.least-cell, a site without a steward also tells its own scores, if it would take the same job without secure aggregation. Whether a site refuses similar rows leaves only in a masked sum."),
   ANALYSIS_SUMS("An analysis sends exact counts and sums, and boosted trees send histograms."),
   STATISTICS(
       "A statistics job sends each column's exact counts, histogram and sums, without noise or secure aggregation."),
@@ -33,12 +33,11 @@ public enum Disclosure {
       "Where a model has scores, an evaluation also sends exact counts or sums of labels and predictions, and how many answers the model gets right, even small counts. A classifier that trains without secure aggregation also sends which classes the site has."),
   NOISY_VALIDATION(
       "Each private evaluation sends the size of the validation set, the loss with noise, and whether a record is a person. The last one also sends the job's privacy cost at the site."),
-  NOISY_SCORE(
-      "The last private evaluation sends one score with noise, and for a table with a rare class also how well the model ranks it."),
+  NOISY_SCORE("The last private evaluation sends one score with noise."),
   CHECK(
       "Asked about a job, a site says whether it would take part, why not, and which of the job's columns it lacks."),
   CHECK_COUNTS(
-      "For a job without differential privacy, it also names the columns that seem to have another unit. If it gives statistics, it adds its counts of usable records, and of unknown and filled cells, and names the columns for which it leaves out the rows of at least 10 persons. Without secure aggregation, it then also names the columns in which it merges the rare values of at least 10 persons, and tells whether it leaves out a small class."),
+      "For a job without differential privacy, it also names the columns that seem to have another unit. If it gives statistics, it adds its counts of usable records, and of unknown and filled cells. Without secure aggregation, it then also names the columns in which it merges the rare values of at least 10 persons, and tells whether it leaves out a small class."),
   COMMON_VALUES(
       "Before a new model of a table without differential privacy, a site that gives statistics names the categories and classes that the job lacks, if at least 10 and policy.least-cell of its persons have them. They go into the job and its model."),
   ROUGH_SIZE(
@@ -56,7 +55,11 @@ public enum Disclosure {
       "So that a job can be planned while a site is away, it tells its limits of rounds and bytes, the digests that it has pinned or approved, and whether it gives exact sums of a table."),
   SEED("A site reports whether it has overridden the seed of its own trainer."),
   CONVERSATION_FIT(
-      "For a language model without differential privacy, a site reports whether most of its answers have a think block. If it gives statistics, it adds the percentages of its conversations that are too long or left out, and the length that its memory allows.");
+      "For a language model without differential privacy, a site reports whether most of its answers have a think block. If it gives statistics, it adds the percentages of its conversations that are too long or left out, and the length that its memory allows."),
+  ROWS_LEFT_OUT(
+      "For a table without differential privacy, a site that gives statistics names the columns for which it leaves out the rows of at least 10 persons."),
+  NOISY_RANKING(
+      "For a table with a rare class, the last private evaluation also sends, with noise, how well the model ranks that class.");
 
   private final String text;
 
@@ -89,6 +92,16 @@ public enum Disclosure {
     return job.model().base() != null
         && !job.protectsRecords()
         && (job.objective() == Objective.LANGUAGE_MODEL || job.objective() == Objective.INFILLING);
+  }
+
+  /** Returns what may leave because of the kind of a job's data. */
+  public static List<Disclosure> ofData(JobSpec job) {
+    if (describesConversations(job)) {
+      return List.of(CONVERSATION_FIT);
+    } else if (job.analysis() == null && job.data().features() == null) {
+      return List.of();
+    }
+    return List.of(job.protectsRecords() ? NOISY_RANKING : ROWS_LEFT_OUT);
   }
 
   /** Returns what may leave outside of a job's rounds. */
@@ -124,7 +137,7 @@ public enum Disclosure {
                 : job.analysis() == null ? ofValidation(noisy, true) : List.<Disclosure>of(),
             outsideRounds(noisy),
             Trait.POOLED_CELLS.holdsFor(job) ? List.of(OWN_SCORES) : List.<Disclosure>of(),
-            describesConversations(job) ? List.of(CONVERSATION_FIT) : List.<Disclosure>of())
+            ofData(job))
         .flatMap(List::stream)
         .filter(each -> each != COMMON_VALUES || SiteValues.mayEnter(job))
         .toList();

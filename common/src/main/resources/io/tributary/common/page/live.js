@@ -62,9 +62,10 @@ async function stream(query, signal, heard) {
   }
 }
 
-/** A job's result comes before its downloads, and the details from its sites on after them. @param {string[]} sections */
+/** A job's downloads end its first tab, and the other tabs follow them. @param {string[]} sections */
 function show([head, ...sections]) {
-  const details = Math.max(0, sections.findIndex(html => html.startsWith('<section><h2>Sites</h2>')));
+  const second = sections.findIndex(html => /^<[^>]* data-tab=[1-9]>/.test(html));
+  const details = second < 0 ? sections.length : second;
   keepingFocus($('#view-sheet'), () => {
     showSections($('#head'), [head]);
     showSections($('#result'), sections.slice(0, details));

@@ -19,6 +19,30 @@ class SheetTest {
   }
 
   @Test
+  void anEmptyColumnIsNotShownButStaysInTheCsv() {
+    Sheet.Table table =
+        new Sheet.Table(
+            "t", List.of("round", "AUC", "loss"), List.of(Sheet.row(1, null, 1.238e-7)));
+    assertThat(table.html()).contains("loss", "1.238e-07").doesNotContain("AUC");
+    assertThat(table.markdown()).doesNotContain("AUC");
+    assertThat(table.csv()).contains("AUC", "\n1,,");
+  }
+
+  @Test
+  void aSectionBelongsToTheTabBeforeIt() {
+    Sheet.Section note = new Sheet.Prose("Note", Sheet.Look.PLAIN, List.of("text"));
+    List<String> html =
+        Placed.of(List.of(note, new Sheet.Tab("A"), note, new Sheet.Tab("<B>"), note)).stream()
+            .map(Placed::html)
+            .toList();
+    assertThat(html).hasSize(4);
+    assertThat(html.get(0)).doesNotContain("data-tab");
+    assertThat(html.get(1)).contains("value=0 checked>A<", "value=1>&lt;B&gt;<");
+    assertThat(html.get(2)).contains(" data-tab=0>");
+    assertThat(html.get(3)).contains(" data-tab=1>");
+  }
+
+  @Test
   void aNumberHasFourDigitsAndAHashGroupsOfFour() {
     assertThat(
             DoubleStream.of(0, -0.0, 1000, 0.99996, 123_456, -0.000_123_449, 2.5e20, Double.NaN)

@@ -1,9 +1,11 @@
 package io.tributary.coordinator.job;
 
 import io.tributary.common.job.Scores;
+import io.tributary.common.job.internal.Measured;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.scores.Interval;
 import io.tributary.common.scores.RightAnswers;
+import io.tributary.coordinator.round.Attendance;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -46,17 +48,24 @@ public final class AnswerShares {
 
   /** Returns a phrase such as "0.375 (3 of 8)". */
   public static String shown(RightAnswers answers) {
-    return "%s (%s of %s)"
-        .formatted(Scores.shown(answers.share(), null), answers.right(), answers.total());
+    return new Measured(answers.share(), null, answers).toString();
   }
 
-  /** Returns what follows the other scores in a line; empty for null. */
-  public static String after(String separator, @Nullable RightAnswers answers) {
-    return answers == null ? "" : separator + "answer accuracy " + shown(answers);
+  /** Names the sites with a loss and no count. They may be just those that the model fails. */
+  public static List<String> uncounted(RoundRecord.HeldOut scored) {
+    return scored.sites().stream()
+        .filter(
+            site ->
+                scored.rightAnswers() != null && site.loss() != null && site.rightAnswers() == null)
+        .map(RoundRecord.SiteLoss::site)
+        .toList();
   }
 
-  /** The share of all sites that counted, which says so if some did not. */
+  /** The share over the sites that validated, unless one of them has no count. */
   public String pooled() {
+    if (!uncounted(scored).isEmpty()) {
+      return "unknown, without a count from " + Attendance.names(uncounted(scored));
+    }
     return shown(scored.rightAnswers())
         + (worstFirst.size() == scored.sites().size()
             ? ""
@@ -90,8 +99,7 @@ public final class AnswerShares {
     List<String> lines = new ArrayList<>(warnings());
     Sheet.Look look = lines.isEmpty() ? Sheet.Look.PLAIN : Sheet.Look.WARN;
     lines.add(legend());
-    if (scored.sites().stream()
-        .anyMatch(site -> site.loss() != null && site.rightAnswers() == null)) {
+    if (!uncounted(scored).isEmpty()) {
       lines.add(
           "A site has no count if its policy, trainer or release gives none, or if it has no whole answer.");
     }

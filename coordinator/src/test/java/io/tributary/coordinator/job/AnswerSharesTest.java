@@ -47,6 +47,21 @@ class AnswerSharesTest {
   }
 
   @Test
+  void aSiteWithoutACountWithholdsTheShareOfAllSites() {
+    RightAnswers all = new RightAnswers(29, 29);
+    List<RoundRecord.SiteLoss> sites =
+        List.of(
+            new RoundRecord.SiteLoss("new", "reported", null, 0.1, 999L, null, all),
+            new RoundRecord.SiteLoss("old", "reported", null, 3.0, 999L, null, null));
+    assertThat(
+            AnswerShares.of(
+                    new RoundRecord.HeldOut(1.0, 1, 1, "", sites, null, null, null, null, all))
+                .orElseThrow()
+                .pooled())
+        .isEqualTo("unknown, without a count from old");
+  }
+
+  @Test
   void aLargeFailedSiteHidesNoOther() {
     assertThat(of(0, 900, 0, 30, 18, 20).warnings())
         .singleElement()

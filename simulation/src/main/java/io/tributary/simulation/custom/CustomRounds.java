@@ -22,6 +22,7 @@ import io.tributary.common.store.Json;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
 import io.tributary.common.tls.SiteName;
+import io.tributary.coordinator.internal.results.Round;
 import io.tributary.coordinator.job.ModelReference;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.job.SiteChooser;
@@ -145,7 +146,7 @@ public final class CustomRounds implements FoldHook, SiteChooser {
             record.round(),
             models.weightsFile(record.modelDigest()),
             layout,
-            Map.of("record", json));
+            Map.of("record", Json.of(new Round(job, record).fields())));
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -5,7 +5,9 @@ import io.tributary.common.analysis.report.AnalysisReport;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.history.ModelHistory;
 import io.tributary.common.job.Scores;
+import io.tributary.common.job.internal.Measure;
 import io.tributary.common.job.internal.ScoreWords;
+import io.tributary.common.job.internal.Scored;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.page.ReportOrigin;
 import io.tributary.common.page.Sheet;
@@ -15,7 +17,6 @@ import io.tributary.common.tls.CertificateFiles;
 import io.tributary.common.tls.TlsMaterial;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.internal.reports.JobReport;
-import io.tributary.coordinator.job.AnswerShares;
 import io.tributary.coordinator.store.HomeLedger;
 import io.tributary.simulation.custom.CentralScores;
 import io.tributary.simulation.virtual.SimulationOptions;
@@ -52,7 +53,11 @@ public record RunOutcome(
     @Nullable JobDetails externalValidation) {
   /** How the finished model does on the test set. */
   public record OnTest(
-      @Nullable Double loss, @Nullable Scores scores, @Nullable RightAnswers rightAnswers) {}
+      @Nullable Double loss, @Nullable Scores scores, @Nullable RightAnswers rightAnswers) {
+    public Scored scored() {
+      return new Scored(null, loss, null, scores, rightAnswers, Map.of(), null);
+    }
+  }
 
   /** The fields of {@code --output json}, and of a study's {@code result.json}. */
   public Map<String, Object> fields() {
@@ -74,6 +79,7 @@ public record RunOutcome(
       if (test.rightAnswers() != null) {
         json.put("testRightAnswers", test.rightAnswers());
       }
+      json.put("testMetrics", test.scored().metrics());
     }
     if (options.job().analysis() != null) {
       json.put("defaultPolicyRefusals", refusals);
@@ -118,7 +124,7 @@ public record RunOutcome(
   public Path writeReport() {
     Path out = options.out();
     String how =
-        "%d sites, partition %s, dropout %s, %d threads%s, data %s; seconds are virtual"
+        "%d sites, partition %s, dropout %s, %d threads%s, data %s"
             .formatted(
                 options.sites(),
                 fields().get("partition"),
@@ -139,17 +145,18 @@ public record RunOutcome(
       CentralScores.table(out).ifPresent(results::add);
     }
     if (test != null && !options.job().evaluatesOnTest()) {
-      results.add(
-          new Sheet.Facts(
-              "The finished model on the test set",
-              Sheet.facts(
-                  "loss",
-                  test.loss(),
-                  "scores",
-                  test.scores() == null
-                      ? null
-                      : ScoreWords.sentence(options.job(), test.scores())
-                          + AnswerShares.after("; ", test.rightAnswers()))));
+      Map<String, Sheet.Cell> facts =
+          Sheet.facts(
+              "loss",
+              test.loss(),
+              "scores",
+              test.scores() == null ? null : ScoreWords.sentence(options.job(), test.scores()));
+      for (Measure share : Measure.counted(options.job())) {
+        test.scored()
+            .get(share)
+            .ifPresent(value -> facts.put(share.head(options.job()), Sheet.Cell.of(value)));
+      }
+      results.add(new Sheet.Facts("The finished model on the test set", facts));
     }
     return HomeLedger.read(
             home,

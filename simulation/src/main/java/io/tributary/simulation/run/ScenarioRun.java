@@ -28,6 +28,7 @@ import io.tributary.simulation.virtual.Cluster;
 import io.tributary.simulation.virtual.DataWarnings;
 import io.tributary.simulation.virtual.Deal;
 import io.tributary.simulation.virtual.Liars;
+import io.tributary.simulation.virtual.OwnModels;
 import io.tributary.simulation.virtual.Partition;
 import io.tributary.simulation.virtual.SimulatedData;
 import io.tributary.simulation.virtual.SimulatedRecords;
@@ -272,6 +273,9 @@ public final class ScenarioRun {
     SimulationResult result = Simulation.run(options, listener.begins(options), cluster, written);
     ModelDirectory model =
         CoordinatorHome.job(out.resolve("coordinator"), stated.name()).modelDirectory();
+    if (result.isCompleted() && options.job().hasOwnModels()) {
+      new OwnModels(options).keep(model);
+    }
     RunOutcome.OnTest onTest = null;
     if (result.isCompleted() && options.job().evaluatesOnTest()) {
       onTest = new RunOutcome.OnTest(result.finalLoss(), result.scores(), result.rightAnswers());

@@ -1,7 +1,6 @@
 package io.tributary.simulation.virtual;
 
 import io.tributary.client.SharedMemory;
-import io.tributary.client.internal.home.LocalState;
 import io.tributary.client.scoring.Baseline;
 import io.tributary.client.scoring.ComparedModel;
 import io.tributary.client.scoring.ModelComparison;
@@ -12,9 +11,6 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.program.Trait;
-import io.tributary.common.store.Json;
-import io.tributary.coordinator.job.RoundRecord;
-import io.tributary.coordinator.store.HomeLedger;
 import io.tributary.training.scoring.ScoredRecords;
 import io.tributary.training.scoring.ScoringProgress;
 import java.io.IOException;
@@ -22,10 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -48,8 +41,7 @@ public final class BaselineRuns {
   private final ScoringProgress progress;
   private final List<SiteSplit> sites;
 
-  /** The sites whose updates were aggregated, by round. */
-  private final SortedMap<Integer, Set<String>> aggregated = new TreeMap<>();
+  private final OwnModels own;
 
   private BaselineRuns(SimulationOptions options, WorkerPool workers, ScoringProgress progress)
       throws IOException {
@@ -58,20 +50,7 @@ public final class BaselineRuns {
     this.workers = workers;
     this.progress = progress;
     this.sites = splits(options);
-    for (String json :
-        HomeLedger.read(
-            options.out().resolve("coordinator"),
-            ledger -> ledger.records(ledger.jobs().get(0).runId()))) {
-      RoundRecord round = Json.MAPPER.readValue(json, RoundRecord.class);
-      if (round.outcome().equals("committed")) {
-        aggregated.put(
-            round.round(),
-            round.sites().stream()
-                .filter(site -> site.state().equals("folded"))
-                .map(RoundRecord.Site::site)
-                .collect(Collectors.toSet()));
-      }
-    }
+    this.own = new OwnModels(options);
   }
 
   /** Refuses before the federation has trained what could not be compared after it. */
@@ -118,7 +97,7 @@ public final class BaselineRuns {
     List<Long> examples =
         Trait.SINGLE_PASS.holdsFor(job)
             ? List.of(sites.stream().mapToLong(SiteSplit::trainingCount).sum())
-            : aggregated.values().stream()
+            : own.aggregated.values().stream()
                 .map(
                     names ->
                         sites.stream()
@@ -147,7 +126,7 @@ public final class BaselineRuns {
     List<WorkerPool.Piece<Run>> runs = new ArrayList<>();
     for (SiteSplit site : sites) {
       int index = runs.size();
-      Baseline alone = Baseline.alone(job, site, aggregated.size());
+      Baseline alone = Baseline.alone(job, site, own.aggregated.size());
       String name = "%s alone (%d of %d)".formatted(site.site(), index + 1, sites.size());
       runs.add(
           workers.compute(
@@ -240,13 +219,7 @@ public final class BaselineRuns {
     List<ScoredRecords> scored = new ArrayList<>();
     for (SiteSplit site : sites) {
       String name = site.site().value();
-      float[] weights =
-          new LocalState(
-                  options.out().resolve("sites").resolve(name),
-                  round -> aggregated.getOrDefault(round, Set.of()).contains(name),
-                  false)
-              .ownModel(description.round(), job, shared)
-              .orElse(shared);
+      float[] weights = own.of(name, description.round(), shared).orElse(shared);
       scored.add(
           WorkerPool.resultOf(
               workers.compute(

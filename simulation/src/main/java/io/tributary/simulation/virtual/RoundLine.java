@@ -25,7 +25,7 @@ import io.tributary.coordinator.job.RoundRecord;
  * @param trainingSeconds inside trainers, over all workers, since the line before; likewise
  * @param modelDigest of the published model; absent if it was aborted
  * @param scores over all sites; absent if the model has none
- * @param rightAnswers of conversations; it has no column
+ * @param rightAnswers of conversations
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record RoundLine(

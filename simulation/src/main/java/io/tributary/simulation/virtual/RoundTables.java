@@ -1,13 +1,13 @@
 package io.tributary.simulation.virtual;
 
-import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
+import io.tributary.common.job.internal.Measure;
 import io.tributary.common.page.CsvCells;
 import io.tributary.common.store.Json;
+import io.tributary.coordinator.internal.results.Round;
 import io.tributary.coordinator.job.RoundRecord;
 import java.io.IOException;
 import java.io.Writer;
@@ -20,7 +20,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Pattern;
 import tributary.shaded.commons.csv.CSVFormat;
 import tributary.shaded.commons.csv.CSVPrinter;
 
@@ -40,16 +44,14 @@ final class RoundTables {
   private static final String WALL = "wallSeconds";
   private static final String TRAINING = "trainingSeconds";
 
-  /** A line of JSON: the record's fields, and behind them {@link #WALL} and {@link #TRAINING}. */
-  @JsonInclude(JsonInclude.Include.NON_NULL)
-  private record Measured(
-      @JsonUnwrapped RoundRecord record, Double wallSeconds, Double trainingSeconds) {}
-
   private final List<String> columns = new ArrayList<>(COLUMNS);
+  private final List<Measure> more = new ArrayList<>(); // the scores that have no older column
+  private final JobSpec job;
   private final Path csv;
   private final Path jsonLines;
 
-  private RoundTables(Path csv, Path jsonLines) {
+  private RoundTables(JobSpec job, Path csv, Path jsonLines) {
+    this.job = job;
     this.csv = csv;
     this.jsonLines = jsonLines;
   }
@@ -64,7 +66,7 @@ final class RoundTables {
   static RoundTables open(
       JobSpec job, Path csv, Path jsonLines, List<String> records, List<RoundLine> lines)
       throws IOException {
-    RoundTables tables = new RoundTables(csv, jsonLines);
+    RoundTables tables = new RoundTables(job, csv, jsonLines);
     boolean scored = job.countsRightTokens() || !Scores.heads(job.objective()).isEmpty();
     tables.columns.addAll(scored ? SCORES : List.of());
     tables.columns.addAll(
@@ -72,9 +74,17 @@ final class RoundTables {
     tables.columns.add(
         "heldOutNatsPerByte"); // heldOutLoss by its old name, last so that no column moves
 
+    for (Measure measure : Measure.of(job)) {
+      if (measure != Measure.LOSS && !tables.columns.contains(column(measure))) {
+        tables.more.add(measure);
+      }
+    }
+    List<String> heads = new ArrayList<>(tables.columns);
+    tables.more.forEach(measure -> heads.add(column(measure)));
+
     Map<String, JsonNode> measured = tables.measured();
     Files.deleteIfExists(jsonLines);
-    Files.writeString(csv, String.join(",", tables.columns) + "\r\n");
+    Files.writeString(csv, String.join(",", heads) + "\r\n");
     for (String json : records) {
       RoundRecord record = Json.MAPPER.readValue(json, RoundRecord.class);
       JsonNode old = measured.get(key(record.round(), record.attempt()));
@@ -83,6 +93,12 @@ final class RoundTables {
       lines.add(line);
     }
     return tables;
+  }
+
+  private static String column(Measure measure) {
+    return Pattern.compile("_(.)")
+        .matcher(measure.key())
+        .replaceAll(letter -> letter.group(1).toUpperCase(Locale.ROOT));
   }
 
   /** What was measured of which attempt; a line that a crash cut off is no loss. */
@@ -111,9 +127,11 @@ final class RoundTables {
 
   /** Adds a line to both files. */
   void add(RoundRecord record, RoundLine line) throws IOException {
-    append(
-        jsonLines,
-        Json.of(new Measured(record, line.wallSeconds(), line.trainingSeconds())) + "\n");
+    Round round = new Round(job, record);
+    Map<String, Object> fields = round.fields();
+    Optional.ofNullable(line.wallSeconds()).ifPresent(seconds -> fields.put(WALL, seconds));
+    Optional.ofNullable(line.trainingSeconds()).ifPresent(seconds -> fields.put(TRAINING, seconds));
+    append(jsonLines, Json.of(fields) + "\n");
     StringBuilder row = new StringBuilder();
     try (CSVPrinter printer = new CSVPrinter(row, CSVFormat.RFC4180)) {
       JsonNode cells = Json.MAPPER.valueToTree(line);
@@ -121,6 +139,7 @@ final class RoundTables {
       for (String column : columns) {
         values.add(CsvCells.text(cells.findPath(column).asText("")));
       }
+      more.forEach(measure -> values.add(Objects.toString(round.all().value(measure), "")));
       printer.printRecord(values);
     }
     append(csv, row.toString());

@@ -52,7 +52,8 @@ public final class SiteAnalysis<S> {
 
   private SiteAnalysis(JobSpec job, SitePolicy policy, Analysis<S> analysis, TableColumns columns) {
     this.job = job;
-    this.rows = columns.rows(job);
+    SiteRows all = new SiteRows(job.analysis(), columns.values());
+    this.rows = job.data().patientIds() == null ? all : all.ofPatients(columns.patients());
     this.analysis = analysis;
     site = analysis.at(rows);
     verdicts = site.verdicts(ReleasePolicy.leastCell(policy, job.analysis(), analysis));

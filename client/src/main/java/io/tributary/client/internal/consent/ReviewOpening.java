@@ -109,9 +109,7 @@ public final class ReviewOpening {
     Disclosure.outsideRounds(job.protectsRecords()).stream()
         .filter(each -> concerns(job, each))
         .forEach(each -> sentences.add(each.text()));
-    if (Disclosure.describesConversations(job)) {
-      sentences.add(Disclosure.CONVERSATION_FIT.text());
-    }
+    Disclosure.ofData(job).forEach(each -> sentences.add(each.text()));
     if (!job.protectsRecords()) {
       sentences.add(afterAWithdrawal(job));
     }

@@ -7,7 +7,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.history.Histories;
 import io.tributary.common.history.ModelHistory;
-import io.tributary.common.job.internal.ModelUse;
+import io.tributary.common.history.ModelUse;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.page.Sheet;
@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -42,7 +43,9 @@ final class FinishedSections {
                 .toList();
     List<Sheet.Section> sections = new ArrayList<>();
     models.stream().limit(DESCRIBED).map(FinishedSections::described).forEach(sections::add);
-    if (models.size() > DESCRIBED) {
+    if (models.isEmpty()) {
+      sections.add(new Sheet.Prose("Finished models", Look.PLAIN, List.of("None yet.")));
+    } else if (models.size() > DESCRIBED) {
       sections.add(
           new Sheet.Table(
               "Earlier results",
@@ -77,20 +80,40 @@ final class FinishedSections {
     String warnings =
         Stream.concat(history.warnings().stream(), history.caveats().stream())
             .collect(Collectors.joining(" "));
-    return Sheet.facts(
-        "on this site's validation data",
-        own.isEmpty()
-            ? "This site has kept no exact scores. Run tributary evaluate on records that the job has not seen."
-            : own.get().summary(),
-        "validation loss here",
-        own.map(OwnScores.Entry::loss).orElse(null),
-        "warnings",
-        warnings.isEmpty() ? null : Cell.of(warnings, Look.WARN),
-        "trained by",
-        history.lastJob().map(job -> job.text()).orElse(null),
-        "privacy",
-        history.privacy().line(),
-        "to use it",
-        use);
+    Map<String, Cell> facts =
+        own.map(FinishedSections::scores)
+            .orElseGet(
+                () ->
+                    Sheet.facts(
+                        "on this site's validation data",
+                        "This site has kept no exact scores. Run tributary evaluate on records that the job has not seen."));
+    facts.putAll(
+        Sheet.facts(
+            "warnings",
+            warnings.isEmpty() ? null : Cell.of(warnings, Look.WARN),
+            "trained by",
+            history.lastJob().map(job -> job.text()).orElse(null),
+            "privacy",
+            history.privacy().line(),
+            "to use it",
+            use));
+    return facts;
+  }
+
+  private static Map<String, Cell> scores(OwnScores.Entry own) {
+    if (own.scores() == null || own.scores().isEmpty()) {
+      return Sheet.facts(
+          "on this site's validation data", own.summary(), "validation loss here", own.loss());
+    }
+    Map<String, Cell> facts = new LinkedHashMap<>();
+    OwnScores.Score main = own.scores().get(0);
+    if (main.before() != null) {
+      facts.put(main.name() + " before", Cell.of(main.before().brief(), Look.SCORE));
+    }
+    for (OwnScores.Score score : own.scores()) {
+      facts.put(score.name(), Cell.of(score.value(), score.equals(main) ? Look.SCORE : Look.PLAIN));
+    }
+    facts.put("measured on", Cell.of("this site's validation data"));
+    return facts;
   }
 }

@@ -216,18 +216,27 @@ public final class SitePage implements PageServer.Subject {
                         + " (delta "
                         + PrivacyAccount.shown(budget.delta())
                         + (oneBudget ? ")" : "), the most of any data set"))),
-            asksSteward()
-                ? reviews.table()
-                : new Sheet.Prose(
-                    "Approval",
-                    Look.PLAIN,
-                    List.of(
-                        "This site takes every job that its policy allows. With policy.approval: steward in its file, a person approves each one here."))));
+            new Sheet.Tab("Result")));
+    if (asksSteward()) { // it stays in sight whichever tab is open
+      sections.add(1, reviews.table());
+    }
     sections.addAll(FinishedSections.of(SiteHome.at(config.homePath())));
     sections.addAll(
         List.of(
+            new Sheet.Tab("Settings"),
             datasetTable(storage.account(site)),
-            leaving(tasks.lastTerms()),
+            leaving(tasks.lastTerms())));
+    if (!asksSteward()) {
+      sections.add(
+          new Sheet.Prose(
+              "Approval",
+              Look.PLAIN,
+              List.of(
+                  "This site takes every job that its policy allows. With policy.approval: steward in its file, a person approves each one here.")));
+    }
+    sections.addAll(
+        List.of(
+            new Sheet.Tab("Audit"),
             new Sheet.Table(
                 "What was asked last",
                 List.of("at", "run", unit, "task", "what became of it"),

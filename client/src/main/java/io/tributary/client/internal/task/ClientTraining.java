@@ -459,7 +459,11 @@ public final class ClientTraining {
           .ifPresent(
               scores ->
                   scores.note(
-                      order.id().runId(), digest(task.weights()).hex(), task.job(), evaluation));
+                      order.id().runId(),
+                      order.id().round(),
+                      digest(task.weights()).hex(),
+                      task.job(),
+                      evaluation));
     }
     if (Trait.POOLED_CELLS.holdsFor(task.job()) && !scoresAlone(task)) {
       return PooledAnswers.unmasked(task, evaluation);

@@ -11,6 +11,7 @@ import java.math.MathContext;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** The calibration and the thresholds of any classifier, for a page, a report or a terminal. */
@@ -20,6 +21,31 @@ public final class ScoreSections {
   /** Those that a job's scores have. */
   public static List<Sheet.Section> of(@Nullable Scores scores) {
     return scores == null ? List.of() : of(scores.calibration(), scores.thresholds());
+  }
+
+  /** The ROC curve through the thresholds that may be shown, if there are enough for a curve. */
+  public static Optional<Sheet.Section> roc(
+      @Nullable List<Threshold> thresholds, @Nullable String of) {
+    if (thresholds == null || thresholds.size() < 2) {
+      return Optional.empty();
+    }
+    List<ProbabilityPlot.Point> points = new ArrayList<>(List.of(point(1, 1)));
+    thresholds.forEach(row -> points.add(point(1 - row.specificity(), row.sensitivity())));
+    points.add(point(0, 0));
+    return Optional.of(
+        new ProbabilityPlot(
+            "ROC curve",
+            ProbabilityPlot.Kind.ROC,
+            "1 − specificity",
+            "sensitivity",
+            List.of(
+                new ProbabilityPlot.Curve(
+                    Objects.requireNonNullElse(of, "each class against the rest"), points)),
+            "Each dot is a threshold. Guessing lies on the diagonal."));
+  }
+
+  private static ProbabilityPlot.Point point(double at, double value) {
+    return new ProbabilityPlot.Point(at, value, value, value);
   }
 
   /** The sections of whichever is there. */

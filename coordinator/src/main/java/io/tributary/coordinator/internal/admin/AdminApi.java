@@ -21,6 +21,7 @@ import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.older.StatedTimes;
 import io.tributary.common.page.PageServer.Answer;
 import io.tributary.common.page.Route;
+import io.tributary.common.store.Json;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.JobDetails;
@@ -30,6 +31,7 @@ import io.tributary.coordinator.Jobs;
 import io.tributary.coordinator.SiteView;
 import io.tributary.coordinator.internal.housekeeping.JobEraser;
 import io.tributary.coordinator.internal.planning.PlanView;
+import io.tributary.coordinator.internal.results.Round;
 import io.tributary.coordinator.internal.scheduling.Sites;
 import io.tributary.coordinator.internal.views.JobHistories;
 import io.tributary.coordinator.internal.views.JobResults;
@@ -287,10 +289,11 @@ final class AdminApi {
   }
 
   private Answer rounds(String job, long first) {
-    List<String> all = books.ledger().records(views().named(job).runId());
+    JobRow row = views().named(job);
+    List<String> all = books.ledger().records(row.runId());
     StringJoiner some = new StringJoiner(",", "[", "]");
     for (long i = first; i < all.size() && some.length() < PIECE_BYTES; i++) {
-      some.add(all.get((int) i));
+      some.add(Json.of(new Round(row.spec(), JobViews.parsed(row, all.get((int) i))).fields()));
     }
     return new Answer(200, "application/json", some.toString(), null);
   }

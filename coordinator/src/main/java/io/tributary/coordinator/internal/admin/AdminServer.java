@@ -197,16 +197,10 @@ public final class AdminServer implements StudySubject, AutoCloseable {
             .job(job.runId())
             .map(row -> views.details(row, job, status))
             .orElseGet(() -> new JobDetails(job, status));
-    List<Sheet.Section> sections =
-        new ArrayList<>(
-            sheets
-                .computeIfAbsent(key, any -> newSheet.apply(job.job()))
-                .live(details, all, words)
-                .sections());
-    // They stand before the signed log and the job's text.
-    sections.addAll(
-        sections.size() - 2, models.computeIfAbsent(key + job.state(), any -> modelFacts(job)));
-    return new Sheet(sections);
+    return sheets
+        .computeIfAbsent(key, any -> newSheet.apply(job.job()))
+        .live(
+            details, all, words, models.computeIfAbsent(key + job.state(), any -> modelFacts(job)));
   }
 
   private List<Sheet.Section> modelFacts(JobView job) {

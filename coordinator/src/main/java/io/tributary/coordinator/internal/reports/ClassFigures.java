@@ -1,6 +1,7 @@
 package io.tributary.coordinator.internal.reports;
 
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Objective;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.JobClasses;
 import io.tributary.common.page.Sheet;
@@ -8,6 +9,7 @@ import io.tributary.coordinator.job.RoundRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
@@ -80,6 +82,34 @@ final class ClassFigures {
             .map(fitted -> ", at the fitted threshold " + fitted)
             .orElse("");
     return List.of(new Sheet.Table("Scores by class" + threshold, heads, rows));
+  }
+
+  /** Of two classes, the recalls tell all four counts. */
+  static Optional<Sheet.Section> confusion(JobSpec job, Scores scores) {
+    List<Scores.OfClass> both = Objects.requireNonNullElse(scores.byClass(), List.of());
+    if (job.objective() != Objective.CLASSIFICATION
+        || new JobClasses(job).names().size() != 2
+        || both.size() != 2) {
+      return Optional.empty();
+    }
+    long[] right =
+        both.stream().mapToLong(own -> Math.round(own.recall() * own.support())).toArray();
+    return Optional.of(
+        new Sheet.Table(
+            "Confusion matrix",
+            List.of(
+                "true class", "predicted " + both.get(0).name(), "predicted " + both.get(1).name()),
+            List.of(
+                Sheet.row(
+                    both.get(0).name(), count(right[0]), count(both.get(0).support() - right[0])),
+                Sheet.row(
+                    both.get(1).name(),
+                    count(both.get(1).support() - right[1]),
+                    count(right[1])))));
+  }
+
+  private static Sheet.Figure count(long examples) {
+    return new Sheet.Figure(examples, Long.toString(examples));
   }
 
   private static Sheet.Figure figure(double score) {

@@ -1,6 +1,8 @@
 package io.tributary.coordinator.internal.reports;
 
+import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.Measure;
 import io.tributary.common.page.LargeChart;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Chart;
@@ -8,7 +10,6 @@ import io.tributary.common.page.Sheet.Point;
 import io.tributary.common.page.Sheet.Section;
 import io.tributary.common.page.Sheet.Series;
 import io.tributary.coordinator.internal.results.Curve;
-import io.tributary.coordinator.internal.results.Measure;
 import io.tributary.coordinator.internal.results.Round;
 import io.tributary.coordinator.internal.results.RunResult;
 import io.tributary.coordinator.job.RoundRecord;
@@ -35,24 +36,58 @@ final class JobCharts {
         result.rounds().isEmpty() || result.rounds().get(0).number() <= 1 ? "" : ", newest rounds";
   }
 
-  /** The charts, or the answer of a job that asks for statistics. An analysis has none. */
-  List<Section> all() {
-    if (!result.hasScores()) {
-      return result.rounds().stream()
-          .limit(1)
-          .map(first -> first.record().heldOut())
-          .filter(first -> first != null && first.statistics() != null)
-          .<Section>map(first -> new Sheet.Text("Statistics", first.statisticsText()))
-          .toList();
-    }
-    List<Section> charts = new ArrayList<>(List.of(bySite(Measure.LOSS)));
-    Measure score = Measure.headline(job);
-    List<Point> points = Curve.of(result.rounds(), score);
-    if (!points.isEmpty()) {
-      charts.add(new Chart(title(score), false, List.of(new Series(score.head(job), points))));
-    }
-    charts.addAll(costs());
-    return charts;
+  /** The answer of a job that asks for statistics. */
+  List<Section> statistics() {
+    return result.rounds().stream()
+        .limit(1)
+        .map(first -> first.record().heldOut())
+        .filter(first -> first != null && first.statistics() != null)
+        .<Section>map(first -> new Sheet.Text("Statistics", first.statisticsText()))
+        .toList();
+  }
+
+  /** The main score by site, beside the training and the validation loss. */
+  List<Section> learning() {
+    Measure main = result.main();
+    List<Point> training = Curve.of(result.rounds(), Measure.TRAINING_LOSS);
+    LargeChart losses =
+        new LargeChart(
+            (training.size() < 2
+                ? title(Measure.LOSS)
+                : "Training and " + Measure.LOSS.title(job) + cut),
+            "Lower is better.",
+            false,
+            List.of(
+                new Series(Measure.LOSS.title(job), Curve.of(result.rounds(), Measure.LOSS)),
+                new Series(
+                    Measure.TRAINING_LOSS.head(job), training.size() < 2 ? List.of() : training)));
+    return curves(
+        main == Measure.LOSS && training.size() < 2
+            ? List.of(bySite(main))
+            : List.of(bySite(main), losses));
+  }
+
+  /** The loss of each site, unless {@link #learning} has that. */
+  List<Section> lossBySite() {
+    return result.hasScores()
+            && result.main() != Measure.LOSS
+            && !job.evaluatesOnTest()
+            && !job.protectsRecords()
+        ? curves(
+            List.of(Kinds.with(bySite(Measure.LOSS), "title", "Validation loss by site" + cut)))
+        : List.of();
+  }
+
+  private static List<Section> curves(List<LargeChart> charts) {
+    return charts.stream()
+        .filter(chart -> chart.lines().stream().anyMatch(JobCharts::isCurve))
+        .map(Section.class::cast)
+        .toList();
+  }
+
+  /** Two points say no more than the scores before and after. */
+  private static boolean isCurve(Series line) {
+    return line.points().size() > 2;
   }
 
   /** The result of a job of statistics, a row for each column. */
@@ -124,6 +159,9 @@ final class JobCharts {
   List<Section> costs() {
     boolean large = job.updateBytes() * job.round().cohort() > 1_000_000;
     double unit = large ? 1e6 : 1e3;
+    if (!result.hasScores() || !isCurve(series("", RoundRecord::seconds))) {
+      return List.of();
+    }
     return List.of(
         new Chart(
             "Seconds per round" + cut,

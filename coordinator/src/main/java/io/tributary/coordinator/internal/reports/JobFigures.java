@@ -11,6 +11,8 @@ import io.tributary.common.exchange.HeadNoise;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.internal.JobYaml;
+import io.tributary.common.job.internal.Measure;
+import io.tributary.common.job.internal.Scored;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Cell;
@@ -20,30 +22,27 @@ import io.tributary.common.privacy.Accountant;
 import io.tributary.common.program.Payload;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.program.Trait;
-import io.tributary.common.time.Durations;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
-import io.tributary.coordinator.internal.results.Measure;
 import io.tributary.coordinator.internal.results.Round;
 import io.tributary.coordinator.internal.results.RunResult;
-import io.tributary.coordinator.internal.results.Scored;
 import io.tributary.coordinator.internal.views.ScoredSites;
-import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.coordinator.internal.views.SiteShares;
 import io.tributary.coordinator.job.AnswerShares;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.JobMasks;
 import io.tributary.coordinator.job.JobNote;
-import io.tributary.coordinator.job.PrivateResults;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.Ledger;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The figures and sentences that a job's live page and its report share. */
 public final class JobFigures {
@@ -136,20 +135,33 @@ public final class JobFigures {
     }
     Optional<RoundRecord> kept = result.kept().map(Round::record);
     Scored all = result.after();
-    Map<String, Cell> facts =
-        facts(
-            Measure.LOSS.title(job)
-                + kept.filter(any -> job.keep() == JobSpec.Keep.BEST)
-                    .map(record -> " of round " + record.round())
-                    .orElse(""),
-            all.loss() == null ? null : Cell.of(all.loss(), Look.SCORE));
-    for (Measure measure : Measure.values()) {
-      if (measure.better() != Measure.Better.NEITHER
-          && measure != Measure.LOSS
-          && measure != Measure.TRAINING_LOSS) {
-        all.get(measure)
-            .ifPresent(value -> facts.put(measure.title(job), Cell.of(value, Look.SCORE)));
-      }
+    Measure main = result.main();
+    Map<String, Cell> facts = new LinkedHashMap<>();
+    result
+        .before()
+        .filter(first -> !result.kept().equals(Optional.of(first)))
+        .flatMap(first -> first.all().get(main))
+        .ifPresent(
+            value -> facts.put(main.head(job) + " before", Cell.of(value.brief(), Look.SCORE)));
+    Stream.concat(Stream.of(main, Measure.LOSS), Measure.of(job).stream().filter(Measure::isScore))
+        .distinct()
+        .forEach(
+            measure ->
+                all.get(measure)
+                    .ifPresent(
+                        value ->
+                            facts.put(
+                                title(measure, kept),
+                                Cell.of(value, measure == main ? Look.SCORE : Look.PLAIN))));
+    if (all.answers() == null) {
+      kept.flatMap(record -> AnswerShares.of(record.heldOut()))
+          .ifPresent(
+              shares ->
+                  facts.put(
+                      Measure.ANSWER_ACCURACY.title(job), Cell.of(shares.pooled(), Look.WARN)));
+    }
+    if (result.kept().filter(Round::noiseHidesAuc).isPresent()) {
+      facts.put(Measure.AUC.title(job), Cell.of("hidden by noise", Look.WARN));
     }
     facts.putAll(
         facts(
@@ -168,6 +180,13 @@ public final class JobFigures {
                         Cell.of(sites.names(), sites.others().isEmpty() ? Look.PLAIN : Look.WARN))
                 .orElse(null)));
     return facts;
+  }
+
+  private String title(Measure measure, Optional<RoundRecord> kept) {
+    return measure.title(job)
+        + kept.filter(any -> measure == Measure.LOSS && job.keep() == JobSpec.Keep.BEST)
+            .map(record -> " of round " + record.round())
+            .orElse("");
   }
 
   /** Who asked whom, and why. */
@@ -241,76 +260,8 @@ public final class JobFigures {
         .orElse(List.of());
   }
 
-  /** Says how to read the scores of a private job. */
-  static List<Section> noise(JobSpec job, Optional<RoundRecord> kept) {
-    return ShownLoss.isNoisy(job) && kept.isPresent()
-        ? List.of(
-            new Sheet.Prose(
-                "About the noisy scores", Look.PLAIN, PrivateResults.caveats(job, kept)))
-        : List.of();
-  }
-
   static List<Section> calibration(Optional<RoundRecord> kept) {
     return ScoreSections.of(kept.map(record -> record.heldOut().scores()).orElse(null));
-  }
-
-  Section rounds(List<Round> listed) {
-    if (job.analysis() != null) {
-      return table(
-          "Rounds",
-          List.of("round", "outcome", "answers", "time", "why it closed"),
-          listed.stream()
-              .map(
-                  round ->
-                      row(
-                          round.number(),
-                          outcome(round),
-                          round.updates(),
-                          time(round.record().seconds()),
-                          round.record().reason()))
-              .toList());
-    }
-    Measure score = Measure.headline(job);
-    return table(
-        "Rounds",
-        List.of(
-            "round",
-            "outcome",
-            "updates",
-            "asked",
-            job.evaluatesOnTest() ? "test loss" : "validation loss",
-            score.head(job),
-            "AUC",
-            "time",
-            "overhead",
-            "from sites",
-            "to sites",
-            "why it closed"),
-        listed.stream()
-            .map(
-                round ->
-                    row(
-                        new Sheet.Figure(round.number(), round.name()),
-                        outcome(round),
-                        round.updates(),
-                        round.record().sites().size(),
-                        round.all().loss(),
-                        round.all().value(score),
-                        round.all().value(Measure.AUC),
-                        time(round.record().seconds()),
-                        time(round.record().overheadSeconds()),
-                        Sheet.Figure.ofBytes(round.record().bytesUp()),
-                        Sheet.Figure.ofBytes(round.record().bytesDown()),
-                        round.record().reason()))
-            .toList());
-  }
-
-  private static Cell outcome(Round round) {
-    return Cell.of(round.record().outcome(), look(round.record().outcome()));
-  }
-
-  private static Sheet.Figure time(double seconds) {
-    return new Sheet.Figure(seconds, Durations.ofSeconds(seconds));
   }
 
   /** What protects the updates, after these rounds. */

@@ -6,7 +6,9 @@ import static io.tributary.common.page.Sheet.row;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.Measure;
 import io.tributary.common.job.internal.ScoreWords;
+import io.tributary.common.job.internal.Scored;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Cell;
@@ -16,14 +18,11 @@ import io.tributary.common.program.Trait;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.store.Sha256;
 import io.tributary.coordinator.JobView;
-import io.tributary.coordinator.internal.results.Measure;
 import io.tributary.coordinator.internal.results.Round;
 import io.tributary.coordinator.internal.results.RunResult;
-import io.tributary.coordinator.internal.results.Scored;
 import io.tributary.coordinator.internal.views.JobHistories;
 import io.tributary.coordinator.internal.views.JobResults;
 import io.tributary.coordinator.internal.views.JobViews;
-import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.coordinator.job.BoundedSites;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobRow;
@@ -58,6 +57,7 @@ public final class JobReport {
   private final JobView view;
   private final List<RoundRecord> history;
   private final RunResult result;
+  private final boolean simulated;
 
   public JobReport(Path home, Ledger ledger, String name, X509Certificate root) {
     this(home, ledger, name, root, stored -> stored);
@@ -69,6 +69,7 @@ public final class JobReport {
     this.ledger = ledger;
     this.row = JobFigures.named(ledger, name);
     this.home = home;
+    this.simulated = JobHistories.isSimulated(home);
     this.signed = new VerifiedLog(ledger, row, root);
     this.published = ledger.head(row.runId()).map(ModelRow::round).orElse(0);
     this.history = JobViews.records(ledger, row);
@@ -81,7 +82,7 @@ public final class JobReport {
     return write(about, List.of(), html, replace);
   }
 
-  /** The same with further results of a trained model, which stand first below the head. */
+  /** The same with further results of a trained model, which follow its scores by site. */
   public List<Path> write(
       Map<String, Cell> about, List<Section> results, Path html, boolean replace) {
     if (row.spec().analysis() != null) {
@@ -91,9 +92,8 @@ public final class JobReport {
         html.resolveSibling("tensorboard")
             .resolve(row.runId())
             .resolve("events.out.tfevents.0.tributary");
-    List<Section> sections = new ArrayList<>(sheet(about).sections());
-    sections.addAll(1, results);
-    return new Sheet(sections).write(html, replace, Map.of(events, TensorBoardEvents.of(result)));
+    return sheet(about, results)
+        .write(html, replace, Map.of(events, TensorBoardEvents.of(result, simulated)));
   }
 
   private Cell state(JobFigures figures) {
@@ -108,12 +108,13 @@ public final class JobReport {
     List<Section> sections = new ArrayList<>();
     sections.add(new Sheet.Head(row.name(), state(figures), List.of(), figures.study(view)));
     JobWaits.absent(view).ifPresent(sections::add);
+    sections.add(ResultTab.RESULT);
     Optional<RoundRecord> last =
         row.state() == JobState.COMPLETED
             ? history.stream().reduce((earlier, later) -> later)
             : Optional.empty();
     String evidence =
-        (about.containsKey("simulated") ? "The sites were simulated. " : "")
+        (simulated ? "The sites were simulated. " : "")
             + signed
                 .digest(published)
                 .map(
@@ -136,54 +137,54 @@ public final class JobReport {
                           CoordinatorHome.job(home, row.name()).models(), record.modelDigest())
                       .report(evidence)));
     }
-    sections.addAll(ModelFacts.of(new JobHistories(ledger, home), row));
-    sections.addAll(
-        List.of(
-            figures.settings(history),
-            log,
-            origin(last, about),
-            figures.rounds(result.rounds()),
-            figures.yaml()));
+    sections.addAll(lastTabs(figures, log, origin(last, about)));
     return new Sheet(sections);
   }
 
-  private Sheet sheet(Map<String, Cell> about) {
+  private Sheet sheet(Map<String, Cell> about, List<Section> results) {
     JobSpec job = row.spec();
     JobFigures figures = new JobFigures(ledger, row);
     Section log = verifiedLog();
-    List<Section> sections = new ArrayList<>(new JobCharts(result).all());
-    JobWaits.absent(view).ifPresent(absent -> sections.add(0, absent));
+    ResultTab tab = new ResultTab(result);
+    Map<String, Cell> facts =
+        job.asksStatistics() ? facts("run", row.runId()) : figures.results(view, result);
+    facts.putAll(figures.study(view));
+    List<Section> sections =
+        new ArrayList<>(List.of(new Sheet.Head(job.name(), state(figures), List.of(), facts)));
+    JobWaits.absent(view).ifPresent(sections::add);
     if (job.asksStatistics()) { // it has no loss and no model to tell of
-      sections.add(
-          0, new Sheet.Head(job.name(), state(figures), List.of(), facts("run", row.runId())));
+      sections.addAll(tab.answer());
       return new Sheet(sections);
     }
-    Optional<RoundRecord> kept = result.kept().map(Round::record);
-    Map<String, Cell> results = figures.results(view, result);
-    results.putAll(figures.study(view));
-    if (row.state() == JobState.COMPLETED) {
-      sections.addAll(0, figures.warnings(history));
-    }
-    sections.addAll(JobFigures.answers(kept));
-    sections.addAll(JobFigures.noise(row.spec(), kept));
-    sections.addAll(ClassFigures.table(job, kept, history));
-    sections.addAll(JobFigures.calibration(kept));
     JobViews views = new JobViews(ledger, home, JobRow::shownState);
+    if (row.state() == JobState.COMPLETED) {
+      sections.addAll(figures.warnings(history));
+    }
+    sections.add(ResultTab.RESULT);
+    sections.addAll(tab.answer());
+    sections.addAll(results);
+    sections.addAll(JobFigures.notes(views.notesWithCheckpoint(row, () -> history)));
+    sections.addAll(tab.details());
     sections.addAll(
         ValidationSections.of(figures, job, view, views.validation(row, view).orElse(null)));
-    sections.addAll(0, JobFigures.notes(views.notesWithCheckpoint(row, () -> history)));
+    sections.add(ResultTab.SITES);
+    sections.addAll(
+        List.of(sites(List.of()), new Sheet.CsvOnly(sites(RoundSections.further(job)))));
+    sections.addAll(new JobCharts(result).lossBySite());
     sections.addAll(JobFigures.contributors(job, views.contributors(row, history)));
-    sections.add(0, new Sheet.Head(job.name(), state(figures), List.of(), results));
+    sections.addAll(lastTabs(figures, log, origin(result.kept().map(Round::record), about)));
+    return new Sheet(sections);
+  }
+
+  private List<Section> lastTabs(JobFigures figures, Section log, Section origin) {
+    List<Section> sections = new ArrayList<>(List.of(ResultTab.ROUNDS));
+    sections.addAll(simulated ? List.of() : new JobCharts(result).costs());
+    sections.addAll(new RoundSections(row.spec(), simulated).inReport(result.rounds()));
+    sections.add(ResultTab.SETTINGS);
     sections.addAll(ModelFacts.of(new JobHistories(ledger, home), row));
     sections.addAll(
-        List.of(
-            sites(),
-            figures.settings(history),
-            log,
-            origin(kept, about),
-            figures.rounds(result.rounds()),
-            figures.yaml()));
-    return new Sheet(sections);
+        List.of(figures.settings(history), figures.yaml(), ResultTab.AUDIT, log, origin));
+    return sections;
   }
 
   /** Most entries of such a log are exchanges, which have no record. */
@@ -224,7 +225,7 @@ public final class JobReport {
     return signed.whole(published, requireRecord);
   }
 
-  private Section sites() {
+  private Sheet.Table sites(List<Measure> further) {
     Map<String, String> troubles = result.troubles();
     new BoundedSites(ledger, row)
         .among(List.of())
@@ -246,27 +247,31 @@ public final class JobReport {
     updates.forEach(
         (name, count) -> {
           Scored own = reports.getOrDefault(name, Scored.NOTHING);
-          sites.add(
-              row(
-                  name,
-                  count,
-                  own.examples(),
-                  own.loss(),
-                  own.value(score),
-                  own.value(Measure.AUC),
-                  troubles.get(name)));
+          List<Object> cells =
+              new ArrayList<>(
+                  row(
+                      name,
+                      count,
+                      own.examples(),
+                      own.loss(),
+                      own.value(score),
+                      own.value(Measure.AUC),
+                      troubles.get(name)));
+          further.forEach(measure -> cells.add(own.value(measure)));
+          sites.add(cells);
         });
-    return JobFigures.table(
-        "Sites",
-        List.of(
-            "site",
-            "updates",
-            "validation " + ScoreWords.unit(row.spec()),
-            ShownLoss.isNoisy(row.spec()) ? "loss, with noise" : "loss",
-            score.head(row.spec()),
-            "AUC",
-            "last error"),
-        sites);
+    List<String> heads =
+        new ArrayList<>(
+            List.of(
+                "site",
+                "updates",
+                "validation " + ScoreWords.unit(row.spec()),
+                Measure.isNoisy(row.spec()) ? "loss, with noise" : "loss",
+                score.head(row.spec()),
+                "AUC",
+                "last error"));
+    further.forEach(measure -> heads.add(measure.head(row.spec())));
+    return JobFigures.table("Sites", heads, sites);
   }
 
   private Section origin(Optional<RoundRecord> kept, Map<String, Cell> about) {

@@ -58,10 +58,10 @@ public final class LiveSheet {
   private Section settings;
 
   // The plots on the page, and the newest round in them.
-  private List<Section> curves;
-  private List<Section> calibration;
-  private List<Section> answers = List.of();
-  private List<Section> byClass;
+  private List<Section> answer = List.of();
+  private List<Section> belowAnswer = List.of();
+  private List<Section> lossBySite = List.of();
+  private List<Section> costs = List.of();
   private int plottedRound = -1;
 
   public LiveSheet(Ledger ledger, String name, X509Certificate root) {
@@ -96,16 +96,18 @@ public final class LiveSheet {
 
   public Sheet live(
       JobView view, JobStatus status, List<JobView> all, SortedMap<String, Sites.LastWord> words) {
-    return live(new JobDetails(view, status), all, words);
+    return live(new JobDetails(view, status), all, words, List.of());
   }
 
-  /** The same with the job's notes and contributors. */
+  /** The same with the job's notes and contributors, and the facts of its model. */
   public Sheet live(
-      JobDetails details, List<JobView> all, SortedMap<String, Sites.LastWord> words) {
+      JobDetails details,
+      List<JobView> all,
+      SortedMap<String, Sites.LastWord> words,
+      List<Section> model) {
     JobView view = details.job();
     JobStatus status = details.status();
     RunResult result = RunResult.of(job, details);
-    Optional<RoundRecord> kept = result.kept().map(Round::record);
     if (!status.history().equals(history)) {
       int size = status.history().size();
       List<Round> newest =
@@ -113,32 +115,34 @@ public final class LiveSheet {
       Collections.reverse(newest);
       history = status.history();
       troubles = result.troubles();
-      rounds = figures.rounds(newest);
+      rounds = new RoundSections(job, /* simulated= */ false).table(newest);
       settings = figures.settings(history);
     }
     Optional<Section> wait = JobWaits.of(view, status, all);
     List<Section> sections = new ArrayList<>(List.of(head(view, status, result, wait.isPresent())));
-    sections.addAll(JobFigures.notes(JobViews.notesIn(details)));
     wait.or(() -> JobWaits.absent(view)).ifPresent(sections::add);
-    sections.addAll(conclusion(view));
-    JobCharts.columnTable(history).ifPresent(sections::add);
     if (!plotsMayLag(view)) {
-      curves = history.isEmpty() ? List.of() : new JobCharts(result).all();
-      calibration = JobFigures.calibration(kept);
-      byClass = ClassFigures.table(job, kept, history);
-      answers = JobFigures.answers(kept);
+      answer = new ResultTab(result).answer();
+      belowAnswer = new ResultTab(result).details();
+      lossBySite = new JobCharts(result).lossBySite();
+      costs = new JobCharts(result).costs();
       plottedRound = history.isEmpty() ? -1 : history.get(history.size() - 1).round();
     }
-
-    curves.stream().limit(1).forEach(sections::add);
-    sections.add(sites(view, status, all, words)); // the page puts the downloads before it
-    sections.addAll(answers);
-    sections.addAll(JobFigures.contributors(job, details.contributors()));
-    sections.addAll(byClass);
-    curves.stream().skip(1).forEach(sections::add);
-    sections.addAll(calibration);
+    sections.add(ResultTab.RESULT);
+    sections.addAll(conclusion(view));
+    JobCharts.columnTable(history).ifPresent(sections::add);
+    sections.addAll(answer);
+    sections.addAll(JobFigures.notes(JobViews.notesIn(details)));
+    sections.addAll(belowAnswer);
     sections.addAll(ValidationSections.of(figures, job, view, details.externalValidation()));
-    sections.addAll(List.of(rounds, settings, log.advance(view.round()), yaml));
+    sections.addAll(List.of(ResultTab.SITES, sites(view, status, all, words)));
+    sections.addAll(lossBySite);
+    sections.addAll(JobFigures.contributors(job, details.contributors()));
+    sections.add(ResultTab.ROUNDS);
+    sections.addAll(costs);
+    sections.addAll(List.of(rounds, ResultTab.SETTINGS));
+    sections.addAll(model);
+    sections.addAll(List.of(settings, yaml, ResultTab.AUDIT, log.advance(view.round())));
     return new Sheet(sections);
   }
 

@@ -1,8 +1,8 @@
 package io.tributary.coordinator.internal.reports;
 
+import io.tributary.common.job.internal.Measure;
 import io.tributary.common.model.KebabCase;
 import io.tributary.common.page.tensorboard.Event;
-import io.tributary.coordinator.internal.results.Measure;
 import io.tributary.coordinator.internal.results.Round;
 import io.tributary.coordinator.internal.results.RunResult;
 import io.tributary.coordinator.job.RoundRecord;
@@ -22,7 +22,7 @@ final class TensorBoardEvents {
   private TensorBoardEvents() {}
 
   /** TensorFlow's Event messages, each between its length and masked CRC32Cs. */
-  static byte[] of(RunResult result) {
+  static byte[] of(RunResult result, boolean simulated) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     Consumer<Event.Builder> write =
         event -> {
@@ -70,10 +70,12 @@ final class TensorBoardEvents {
             round.all().value(measure));
       }
       scalar.accept("round/updates", round.updates());
-      scalar.accept("round/seconds", record.seconds());
-      scalar.accept("round/overhead-seconds", record.overheadSeconds());
       scalar.accept("round/bytes-up", record.bytesUp());
-      scalar.accept("round/bytes-down", record.bytesDown());
+      if (!simulated) {
+        scalar.accept("round/seconds", record.seconds());
+        scalar.accept("round/overhead-seconds", record.overheadSeconds());
+        scalar.accept("round/bytes-down", record.bytesDown());
+      }
       write.accept(event);
     }
     return out.toByteArray();

@@ -2,6 +2,7 @@ package io.tributary.coordinator.internal.reports;
 
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.Measure;
 import io.tributary.common.job.internal.ScoreWords;
 import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.page.Sheet;
@@ -10,7 +11,6 @@ import io.tributary.common.page.Sheet.Look;
 import io.tributary.common.page.Sheet.Section;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
-import io.tributary.coordinator.internal.results.Measure;
 import io.tributary.coordinator.internal.results.Round;
 import io.tributary.coordinator.internal.results.RunResult;
 import io.tributary.coordinator.internal.views.ExternalValidation;

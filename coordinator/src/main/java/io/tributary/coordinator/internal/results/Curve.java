@@ -1,5 +1,6 @@
 package io.tributary.coordinator.internal.results;
 
+import io.tributary.common.job.internal.Measure;
 import io.tributary.common.page.Sheet;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,13 +2,21 @@ package io.tributary.coordinator.internal.results;
 
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.Measure;
+import io.tributary.common.job.internal.Measured;
+import io.tributary.common.job.internal.Scored;
+import io.tributary.common.model.KebabCase;
+import io.tributary.common.store.Json;
 import io.tributary.coordinator.internal.views.ShownLoss;
+import io.tributary.coordinator.job.AnswerShares;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.job.ShownRound;
+import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,15 +72,45 @@ public record Round(JobSpec job, RoundRecord record, @Nullable Double seconds) {
   public Scored all() {
     RoundRecord.HeldOut held = record.heldOut();
     return held == null
-        ? new Scored(null, null, trainingLoss(record.sites()), null, null, null, null)
+        ? new Scored(null, null, trainingLoss(record.sites()), null, null, Map.of(), null)
         : new Scored(
             held.exampleCount(),
             ShownLoss.of(job, held.loss()),
             trainingLoss(record.sites()),
             held.scores(),
-            held.rightAnswers(),
-            held.privacy(),
+            AnswerShares.uncounted(held).isEmpty() ? held.rightAnswers() : null,
+            noisy(held.privacy()),
             held.whyNoLoss());
+  }
+
+  private static Map<Measure, Measured> noisy(RoundRecord.@Nullable Privacy found) {
+    Map<Measure, Measured> scores = new EnumMap<>(Measure.class);
+    if (found != null && found.value() != null) {
+      Stream.of(Measure.values())
+          .filter(measure -> KebabCase.of(measure).equals(found.metric()))
+          .forEach(
+              measure -> scores.put(measure, new Measured(found.value(), found.interval(), null)));
+      if (found.auc() != null) {
+        scores.put(Measure.AUC, new Measured(found.auc(), found.aucInterval(), null));
+      }
+    }
+    return scores;
+  }
+
+  /** Whether a private model has a rare class, and too few validation records of it for an AUC. */
+  public boolean noiseHidesAuc() {
+    RoundRecord.Privacy found = isEvaluated() ? record.heldOut().privacy() : null;
+    return found != null && found.aucInterval() != null && found.auc() == null;
+  }
+
+  /** Returns the record for programs, with every score by its name. */
+  public Map<String, Object> fields() {
+    Map<String, Object> fields = Json.fields(record);
+    fields.put("metrics", all().metrics());
+    Map<String, Object> sites = new LinkedHashMap<>();
+    bySite().forEach((site, own) -> sites.put(site, own.metrics()));
+    fields.put("siteMetrics", sites);
+    return fields;
   }
 
   /** Returns the evaluation at each site that was asked. */
@@ -90,7 +128,7 @@ public record Round(JobSpec job, RoundRecord record, @Nullable Double seconds) {
               trainingLoss(trained.getOrDefault(site.site(), List.of())),
               site.scores(),
               site.rightAnswers(),
-              null,
+              Map.of(),
               site.reason()));
     }
     return sites;

@@ -1,6 +1,8 @@
 package io.tributary.coordinator.internal.results;
 
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.Measure;
+import io.tributary.common.job.internal.Scored;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

@@ -1,15 +1,16 @@
 package io.tributary.coordinator.internal.results;
 
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.Scores;
+import io.tributary.common.job.internal.Measure;
+import io.tributary.common.job.internal.Scored;
 import io.tributary.common.job.internal.ShownState;
-import io.tributary.common.scores.RareClass;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.JobNote;
 import io.tributary.coordinator.job.RoundRecord;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +18,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -83,6 +83,10 @@ public record RunResult(JobSpec job, List<Round> rounds, Optional<Round> kept) {
     return kept.map(Round::all).orElse(Scored.NOTHING);
   }
 
+  public List<RoundRecord> records() {
+    return rounds.stream().map(Round::record).toList();
+  }
+
   /** Whether the job has a model that rounds score. */
   public boolean hasScores() {
     return job.analysis() == null && !job.asksStatistics();
@@ -90,19 +94,20 @@ public record RunResult(JobSpec job, List<Round> rounds, Optional<Round> kept) {
 
   /** Returns the score by which the model is judged. */
   public Measure main() {
-    Scores scores = after().scores();
-    boolean rare =
-        scores == null
-            || (scores.majority() != null && RareClass.beside(scores.majorityAccuracy()));
-    return Stream.of(rare ? Measure.AUC : Measure.headline(job), Measure.headline(job))
-        .filter(measure -> after().get(measure).isPresent())
-        .findFirst()
-        .orElse(Measure.LOSS);
+    if (kept.filter(Round::noiseHidesAuc).isPresent()) {
+      return Measure.LOSS; // beside a rare class, the accuracy would flatter the model
+    }
+    return kept.stream()
+        .flatMap(round -> round.bySite().values().stream())
+        .map(site -> site.main(job))
+        .filter(Measure.counted(job)::contains)
+        .min(Comparator.naturalOrder())
+        .orElseGet(() -> after().main(job));
   }
 
   /** Returns what people should know of the scores, beyond their numbers. */
   public List<JobNote> notes(boolean completed) {
-    return new BestRound(job, rounds.stream().map(Round::record).toList()).notes(completed);
+    return new BestRound(job, records()).notes(completed);
   }
 
   /** Returns the newest trouble of each site. */

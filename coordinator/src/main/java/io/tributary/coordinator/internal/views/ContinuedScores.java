@@ -1,7 +1,7 @@
 package io.tributary.coordinator.internal.views;
 
 import io.tributary.common.job.JobSpec;
-import io.tributary.coordinator.internal.results.Measure;
+import io.tributary.common.job.internal.Measure;
 import io.tributary.coordinator.job.RoundRecord;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -169,9 +169,11 @@ public final class JobHistories {
   }
 
   private TrainingJob settings(JobRow job) {
-    boolean simulated =
-        home.endsWith("coordinator") && Files.exists(home.resolveSibling("simulation.json"));
-    return TrainingJob.of(job.spec(), job.runId(), simulated);
+    return TrainingJob.of(job.spec(), job.runId(), isSimulated(home));
+  }
+
+  public static boolean isSimulated(Path home) {
+    return home.endsWith("coordinator") && Files.exists(home.resolveSibling("simulation.json"));
   }
 
   private TrainingJob workUntil(JobRow job, @Nullable String digest) {

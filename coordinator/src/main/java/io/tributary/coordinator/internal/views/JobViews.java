@@ -449,16 +449,19 @@ public final class JobViews {
 
   /** Without the first so many. */
   public static List<RoundRecord> records(Ledger ledger, JobRow row, int from) {
-    List<RoundRecord> records = new ArrayList<>();
-    for (String json : ledger.records(row.runId()).stream().skip(from).toList()) {
-      try {
-        records.add(Json.MAPPER.readValue(json, RoundRecord.class));
-      } catch (JsonProcessingException e) {
-        throw new LedgerException(
-            "a record of job " + row.name() + " in the ledger is not readable", e);
-      }
+    return ledger.records(row.runId()).stream()
+        .skip(from)
+        .map(json -> parsed(row, json))
+        .collect(Collectors.toCollection(ArrayList::new));
+  }
+
+  public static RoundRecord parsed(JobRow row, String json) {
+    try {
+      return Json.MAPPER.readValue(json, RoundRecord.class);
+    } catch (JsonProcessingException e) {
+      throw new LedgerException(
+          "a record of job " + row.name() + " in the ledger is not readable", e);
     }
-    return records;
   }
 
   /** The newest job; fails when there is none. */

@@ -1,6 +1,7 @@
 package io.tributary.coordinator.internal.views;
 
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.Measure;
 import io.tributary.coordinator.job.RoundRecord;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +16,7 @@ public final class ShownLoss {
 
   /** Whether differential privacy adds noise to the job's loss, and withholds its exact scores. */
   public static boolean isNoisy(JobSpec job) {
-    return job.protectsRecords() && !job.evaluatesOnTest();
+    return Measure.isNoisy(job);
   }
 
   public static @Nullable Double of(JobSpec job, RoundRecord record) {

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.Measure;
 import io.tributary.common.page.LargeChart;
 import io.tributary.common.page.Sheet;
 import io.tributary.coordinator.JobView;
-import io.tributary.coordinator.internal.results.Measure;
 import io.tributary.coordinator.internal.results.RunResult;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.RoundRecord;
@@ -97,7 +97,7 @@ class LiveSheetTest {
               live(sheet, "running", null, history).stream()
                   .flatMap(LiveSheetTest::lines)
                   .map(line -> line.points().stream().map(Sheet.Point::round).toList()))
-          .containsExactlyElementsOf(Collections.nCopies(rounds.isEmpty() ? 0 : 5, rounds));
+          .containsExactlyElementsOf(Collections.nCopies(rounds.size() < 2 ? 0 : 5, rounds));
     }
   }
 

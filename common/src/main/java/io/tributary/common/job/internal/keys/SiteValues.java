@@ -10,7 +10,6 @@ import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.TableConfig;
-import io.tributary.common.older.OlderTables;
 import java.text.Normalizer;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -102,7 +101,7 @@ public final class SiteValues {
         .forEach(column -> values.put(column.name(), column.values()));
     JobSpec grown = added(job, values);
     if (table.features().stream().allMatch(feature -> feature.tails() == null)) {
-      grown = OlderTables.withoutTails(grown);
+      grown = withoutTails(grown);
     }
     if (table.label().link() == null) {
       grown =
@@ -112,5 +111,11 @@ public final class SiteValues {
               Kinds.with(grown.data(), "label", Kinds.with(grown.data().label(), "link", null)));
     }
     return grown.modelConfig().equals(start) ? grown : job;
+  }
+
+  public static JobSpec withoutTails(JobSpec job) {
+    List<Feature> features =
+        job.data().features().stream().map(each -> Kinds.with(each, "tails", null)).toList();
+    return Kinds.with(job, "data", Kinds.with(job.data(), "features", features));
   }
 }

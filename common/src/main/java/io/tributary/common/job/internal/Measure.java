@@ -1,18 +1,16 @@
-package io.tributary.coordinator.internal.results;
+package io.tributary.common.job.internal;
 
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.Scores;
-import io.tributary.common.job.internal.PrivateScore;
-import io.tributary.common.job.internal.ScoreWords;
-import io.tributary.common.model.KebabCase;
-import io.tributary.coordinator.internal.views.ShownLoss;
-import io.tributary.coordinator.job.RoundRecord;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /** The scores of a job, each with its names, its direction and the jobs that have it. */
+@NullMarked
 public enum Measure {
   LOSS("loss", Better.LOWER),
   TRAINING_LOSS("training loss", Better.LOWER),
@@ -54,7 +52,7 @@ public enum Measure {
       case LOSS -> Measured.of(of.loss(), null);
       case TRAINING_LOSS -> Measured.of(of.trainingLoss(), null);
       case ANSWER_ACCURACY -> Measured.of(of.answers());
-      default -> of.scores() != null ? in(of.scores()) : of.noisy() != null ? in(of.noisy()) : null;
+      default -> of.scores() != null ? in(of.scores()) : of.noisy().get(this);
     };
   }
 
@@ -78,17 +76,9 @@ public enum Measure {
     };
   }
 
-  private @Nullable Measured in(RoundRecord.Privacy noisy) {
-    return this == AUC
-        ? Measured.of(noisy.auc(), noisy.aucInterval())
-        : KebabCase.of(this).equals(noisy.metric())
-            ? Measured.of(noisy.value(), noisy.interval())
-            : null;
-  }
-
   /** Returns the scores that stand beside the loss in a terminal's tables. */
   public static List<Measure> columns(JobSpec job) {
-    if (ShownLoss.isNoisy(job)) {
+    if (isNoisy(job)) {
       return List.of();
     } else if (job.objective().scoredByF1()) {
       return List.of(F1, PRECISION, RECALL, MACRO_F1, ACCURACY);
@@ -110,11 +100,40 @@ public enum Measure {
         : List.of();
   }
 
+  /** Returns all that a job's rounds can have. */
+  public static List<Measure> of(JobSpec job) {
+    if (isNoisy(job)) {
+      Measure noisy = valueOf(PrivateScore.of(job).name());
+      return job.objective() == Objective.CLASSIFICATION
+          ? List.of(LOSS, noisy, AUC)
+          : List.of(LOSS, noisy);
+    }
+    List<Measure> more =
+        switch (job.objective()) {
+          case CLASSIFICATION -> List.of(AVERAGE_PRECISION, BRIER);
+          case REGRESSION -> job.readsAnnotations() ? List.of(PEARSON) : List.of();
+          default -> counted(job);
+        };
+    return Stream.of(List.of(LOSS, TRAINING_LOSS), columns(job), more)
+        .flatMap(List::stream)
+        .toList();
+  }
+
   /** Returns the one that scripts have always found beside the loss. */
   public static Measure headline(JobSpec job) {
     return job.objective().scoredByF1()
         ? F1
         : job.objective() == Objective.REGRESSION ? RMSE : ACCURACY;
+  }
+
+  /** Whether differential privacy adds noise to the job's loss, and withholds its exact scores. */
+  public static boolean isNoisy(JobSpec job) {
+    return job.protectsRecords() && !job.evaluatesOnTest();
+  }
+
+  /** Whether it says how good a model is, beside its losses. */
+  public boolean isScore() {
+    return better != Better.NEITHER && this != LOSS && this != TRAINING_LOSS;
   }
 
   public Better better() {
@@ -134,7 +153,7 @@ public enum Measure {
   /** Returns its whole name, which says whether it has noise. */
   public String title(JobSpec job) {
     String loss = job.evaluatesOnTest() ? "test loss" : "validation loss";
-    if (!ShownLoss.isNoisy(job)) {
+    if (!isNoisy(job)) {
       return this == LOSS ? loss : head(job);
     }
     return (this == LOSS ? "capped " + loss : this == AUC ? head : PrivateScore.of(job).title(job))

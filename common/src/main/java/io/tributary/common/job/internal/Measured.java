@@ -1,9 +1,9 @@
-package io.tributary.coordinator.internal.results;
+package io.tributary.common.job.internal;
 
 import io.tributary.common.job.Scores;
 import io.tributary.common.scores.Interval;
 import io.tributary.common.scores.RightAnswers;
-import io.tributary.coordinator.job.AnswerShares;
+import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,12 +12,13 @@ import org.jspecify.annotations.Nullable;
  * @param interval at 95 %
  * @param counts if it is a share of counted answers
  */
+@NullMarked
 public record Measured(double value, @Nullable Interval interval, @Nullable RightAnswers counts) {
-  static @Nullable Measured of(@Nullable Double value, @Nullable Interval interval) {
+  public static @Nullable Measured of(@Nullable Double value, @Nullable Interval interval) {
     return value == null ? null : new Measured(value, interval, null);
   }
 
-  static @Nullable Measured of(@Nullable RightAnswers counts) {
+  public static @Nullable Measured of(@Nullable RightAnswers counts) {
     return counts == null ? null : new Measured(counts.share(), null, counts);
   }
 
@@ -29,6 +30,8 @@ public record Measured(double value, @Nullable Interval interval, @Nullable Righ
   /** Returns it with its interval or its counts. */
   @Override
   public String toString() {
-    return counts == null ? Scores.shown(value, interval) : AnswerShares.shown(counts);
+    return counts == null
+        ? Scores.shown(value, interval)
+        : "%s (%s of %s)".formatted(brief(), counts.right(), counts.total());
   }
 }

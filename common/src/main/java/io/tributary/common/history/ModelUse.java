@@ -1,6 +1,7 @@
-package io.tributary.common.job.internal;
+package io.tributary.common.history;
 
 import io.tributary.common.job.Objective;
+import io.tributary.common.job.internal.Measure;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TableConfig;
@@ -38,12 +39,23 @@ public final class ModelUse {
     }
     if (config instanceof TextModelConfig text
         && text.base() != null
-        && (text.base().chatFormat() != null || Objective.of(text) == Objective.INFILLING)) {
+        && (text.base().chatFormat() != null
+            || Objective.of(text) == Objective.INFILLING
+            || hasLearnedAnswers(models))) {
       return "generate" + model + " --chat";
     }
     return speaks(config, models)
         ? "generate" + model + " --prompt \"To be, or not\""
         : "model show" + model;
+  }
+
+  /** A base without a chat template learns conversations in a plain format. */
+  private static boolean hasLearnedAnswers(Path models) {
+    return HistoryFile.read(ModelDirectory.at(models).path().resolve(HistoryFile.NAME))
+        .flatMap(file -> file.history().lastJob())
+        .map(TrainingJob::evaluation)
+        .filter(found -> found.scores().containsKey(Measure.ANSWER_ACCURACY.key()))
+        .isPresent();
   }
 
   /** Whether {@code generate} can use the model as it lies there. */
