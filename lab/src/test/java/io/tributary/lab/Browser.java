@@ -114,20 +114,39 @@ final class Browser implements AutoCloseable {
 
   /** Waits until the page's text has a pattern. */
   void await(String pattern) throws Exception {
+    await(pattern, "innerText");
+  }
+
+  /** The same, also in the tabs that are not open. No space stands between a table's cells. */
+  void awaitInAnyTab(String pattern) throws Exception {
+    await(pattern, "textContent");
+  }
+
+  void tab(String name) throws Exception {
+    click(
+        ".tabs label:nth-child(%s)"
+            .formatted(
+                value(
+                    "[...document.querySelectorAll('.tabs label')].findIndex(tab => tab.textContent === arguments[0]) + 1",
+                    name)));
+  }
+
+  private void await(String pattern, String text) throws Exception {
     assertThat(
             value(
                     """
                     new Promise(done => {
-                      const look = () => RegExp(arguments[0]).test(document.body.innerText) && end();
+                      const look = () => RegExp(arguments[0]).test(document.body[arguments[2]]) && end();
                       const changes = new MutationObserver(look);
-                      const end = () => { changes.disconnect(); done(document.body.innerText); };
+                      const end = () => { changes.disconnect(); done(document.body[arguments[2]]); };
                       changes.observe(document.body, {subtree: true, childList: true, attributes: true, characterData: true});
                       setTimeout(end, arguments[1]);
                       look();
                     })
                     """,
                     pattern,
-                    WAIT_MILLIS)
+                    WAIT_MILLIS,
+                    text)
                 .asText())
         .containsPattern(pattern);
   }

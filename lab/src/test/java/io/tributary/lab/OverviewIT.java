@@ -81,8 +81,10 @@ class OverviewIT {
     pictures(browser, "predictor", 1000);
     browser.click("#start");
     browser.await("Round 1 of 1, completed[\\s\\S]*ethics vote 114");
+    browser.await("Scores by site[\\s\\S]*all sites\\s.*\\nnorth\\s.*\\nsouth\\s.*\\nwest\\s");
     assertThat(all(browser, "#result .curves li span", "textContent"))
-        .containsExactly("all sites", "north", "south", "west");
+        .as("one round is no curve")
+        .isEmpty();
     pictures(browser, "job", 2900);
   }
 

@@ -142,7 +142,8 @@ class PageAccessIT {
       browser.open(tributary("client page --config north.yaml --person eve"));
       approve(browser);
       assertThat(job.get().isCompleted()).isTrue();
-      browser.await("Result of patients[\\s\\S]*right for \\d+[\\s\\S]*tributary predict --model");
+      browser.await(
+          "Result of patients[\\s\\S]*accuracy\\s+0\\.\\d+[\\s\\S]*tributary predict --model");
       String pass = browser.value("localStorage.getItem('tributary /')").asText();
       new Keyboard(browser).at("Sign out", Keyboard.ENTER);
       browser.await("Sign in");

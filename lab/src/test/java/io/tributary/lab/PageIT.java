@@ -69,13 +69,16 @@ class PageIT {
       browser.open(PageServer.link(home.coordinatorHome(), true));
       browser.click("a[href='#job=patients']");
       browser.await("Round 1\\d of 40, running");
+      browser.tab("Sites");
       // A site that is killed between two tasks has no trouble to show. A silent one gets a task.
       assertThat(run("sh", "-c", "kill -STOP " + federation.process("south").pid()))
           .startsWith("0:");
       browser.await("south\\s.*\\d s ago");
       federation.kill("south");
       browser.await("south\\s+away\\s+([5-9]|\\d\\d) s ago.*in .*round");
+      browser.tab("Audit");
       browser.await("verified up to round");
+      browser.tab("Result");
       browser.picture("phone", "light", 375, 1900);
       browser.picture("dark", "dark", 1240, 1400);
       browser.await("of 4 updates");
@@ -97,6 +100,8 @@ class PageIT {
       String hash = browser.value("document.querySelector('dd.code').textContent").asText();
 
       browser.open(PageServer.link(home.siteDirectory("north").resolve("home"), true));
+      browser.await("Audit");
+      browser.tab("Audit");
       browser.await(hash);
       browser.await("its receipt is kept");
       browser.picture("site", "light", 1240, 1400);
@@ -149,8 +154,11 @@ class PageIT {
               .get(0)
               .toUri()
               .toString());
-      browser.await("verified up to round 40");
+      browser.await("accuracy before[\\s\\S]*Training and validation loss[\\s\\S]*ROC curve");
+      assertThat(browser.value("document.body.innerText").asText()).doesNotContain("verified");
       browser.picture("report", "light", 1240, 1200);
+      browser.devTools("Emulation.setEmulatedMedia", Map.of("media", "print"));
+      browser.await("ROC curve[\\s\\S]*verified up to round 40");
       assertThat(browser.log("browser")).isEmpty();
     }
   }

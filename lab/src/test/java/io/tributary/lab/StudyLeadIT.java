@@ -213,7 +213,7 @@ class StudyLeadIT {
 
     keys.at("Text", "71 zz");
     processes.get(1).destroyForcibly();
-    browser.await("south\\s+away");
+    browser.awaitInAnyTab("south\\s*away");
     keys.press("zz");
     assertThat(browser.value("document.activeElement.value").asText())
         .as("a live update leaves focus and text")

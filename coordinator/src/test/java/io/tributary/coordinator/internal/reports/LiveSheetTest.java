@@ -97,7 +97,7 @@ class LiveSheetTest {
               live(sheet, "running", null, history).stream()
                   .flatMap(LiveSheetTest::lines)
                   .map(line -> line.points().stream().map(Sheet.Point::round).toList()))
-          .containsExactlyElementsOf(Collections.nCopies(rounds.size() < 2 ? 0 : 5, rounds));
+          .containsExactlyElementsOf(Collections.nCopies(rounds.size() < 3 ? 0 : 5, rounds));
     }
   }
 
