@@ -55,6 +55,7 @@ class OpenedTotalsTest extends Consortium {
 
   private record Patient(int age, int creatinine, boolean died) {}
 
+  @SuppressWarnings("ArrayRecordComponent") // never compared
   private record Total(Stage.Kind kind, long[] words) {}
 
   enum Neighbour {

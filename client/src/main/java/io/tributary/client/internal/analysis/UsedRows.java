@@ -262,8 +262,8 @@ record UsedRows(
               if (nameBefore == null) {
                 return false;
               }
-              RowSet now = sets.get(name);
-              RowSet before = earlier.sets.get(nameBefore);
+              RowSet now = Objects.requireNonNull(sets.get(name));
+              RowSet before = Objects.requireNonNull(earlier.sets.get(nameBefore));
               long distance =
                   name.regionMatches(0, nameBefore, 0, name.lastIndexOf('/'))
                       ? now.values.distance(before.values)
@@ -298,6 +298,9 @@ record UsedRows(
   private boolean hasASetOf(UsedRows earlier) {
     return sets.entrySet().stream()
         .filter(set -> set.getValue().values.size() > 0 && earlier.sets.containsKey(set.getKey()))
-        .anyMatch(set -> set.getValue().distance(earlier.sets.get(set.getKey())) == 0);
+        .anyMatch(
+            set ->
+                set.getValue().distance(Objects.requireNonNull(earlier.sets.get(set.getKey())))
+                    == 0);
   }
 }
