@@ -58,6 +58,7 @@ _MOST_WORKERS = 256
 _MOST_SHARED_BYTES = 64 << 20  # of a round's updates in shared memory
 # A short run is over before Java's optimizing compiler pays for itself.
 _SHORT_RUN = "-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0 "
+_ROW = "row of the call"  # a column that `Run.predict` adds to its input
 _IS_COPY = not __name__.endswith("tributary._core")
 _NEEDS_PACKAGE = "needs the installed package, and this is the one-file copy: see docs/how-to/installing.md"
 
@@ -155,7 +156,8 @@ def _call(words: "list[str]", environment: "dict | None" = None, result: "Path |
         errors="replace",
     )
     if done.returncode and not (result and result.exists()):
-        raise Error(_complaint(done.stderr) or f"`tributary {words[0]}` ended with exit code {done.returncode}")
+        complaint = _in_python_terms(re.sub(r"\S+/data\.jsonl", "the data", _complaint(done.stderr)), False)
+        raise Error(complaint or f"`tributary {words[0]}` ended with exit code {done.returncode}")
     for warning in re.findall(r"(?m)^(?:warning|tributary): (.*)", done.stderr) if words[1] != "submit" else []:
         warnings.warn(_in_python_terms(warning, False), stacklevel=3)
     return done.stdout
@@ -1024,6 +1026,7 @@ def _answers(file: Path) -> "list[dict]":
             return [json.loads(line) for line in lines]
         names, *rows = csv.reader(lines, delimiter=header.rstrip()[-len(",note")])
     at = len(names) - 1 - names[::-1].index("prediction")
+    names[:at] = [f"input {name}" if name in names[at:] else name for name in names[:at]]
     has_classes = names[at + 1].startswith("probability of ")
 
     def value(column: int, cell: str) -> "str | float | None":
@@ -1048,6 +1051,7 @@ class Run:
     model_history: "dict | None" = None
     _models: "Path | None" = None  # the model's directory
     _own_models: "Path | None" = None  # has one for each site, if they are personal
+    _columns: "dict[str, Any]" = {}  # the options that named the columns of the training data
     _download: "Callable[[Path], Any] | None" = None
 
     def __init__(self, records, own, digest, fetch):
@@ -1104,32 +1108,40 @@ class Run:
             file, rows = data, None
             if not isinstance(data, (str, os.PathLike)):
                 rows = data.astype(object).where(data.notna(), None).to_dict("records") if hasattr(data, "columns") else data
-                column = "prompt" if self._chats(models) else "text"
+                column = {**self._columns, **options}.get("text") or ("prompt" if self._chats(models) else "text")
                 rows = [{column: row} if isinstance(row, str) else row for row in rows]
                 if not rows or not all(isinstance(row, dict) for row in rows) or isinstance(data, dict):
                     raise Error(f"data is {data!r:.80} but must be a file, a data frame, or a list of dicts or of texts")
                 file = Path(scratch, "data.jsonl")
-                plain = ({name: None if value != value else value for name, value in row.items()} for row in rows)
+                plain = (  # the reader would skip a row that is all empty
+                    {**{name: None if value != value else value for name, value in row.items()}, _ROW: number}
+                    for number, row in enumerate(rows)
+                )
                 file.write_text("".join(json.dumps(row, default=_plain) + "\n" for row in plain), encoding="utf-8")
-            out = Path(scratch, "answers.jsonl")
-            _call(["predict", f"--model={models}", f"--data={file}", f"--out={out}", *_flags(options)], result=out)
+            out, flags = Path(scratch, "answers.jsonl"), _flags({**self._columns, **options})
+            _call(["predict", f"--model={models}", f"--data={file}", f"--out={out}", *flags], result=out)
             answers = _answers(out)
         if rows is not None and len(rows) == len(answers):  # inputs keep their types
-            given = [{k: v for k, v in row.items() if k not in ("prediction", "note")} for row in rows]
-            answers = [{**answer, **row} for answer, row in zip(answers, given)]
+            for answer, row in zip(answers, rows):
+                answer.pop(_ROW, None)
+                answer.update({f"input {k}" if f"input {k}" in answer else k: v for k, v in row.items()})
         return type(data)(answers, index=data.index) if hasattr(data, "columns") else answers
 
-    def generate(self, prompt: "str | list[str]", *, site: "str | None" = None, **options: Any) -> "str | list[str]":
+    def generate(self, prompt: "str | list[str]", *, site: "str | None" = None, **options: Any) -> Any:
         """Returns a language model's text for a prompt, or a list of texts for a list.
 
         options  those of `tributary generate`: temperature=0, max_tokens=50, system="…". A chat model answers,
-                 and with chat=False it continues the text.
+                 and with chat=False it continues the text. With tools=FILE, an answer has "text" and "tool_calls".
         """
         models = self._directory(site)
         prompts = [prompt] if isinstance(prompt, str) else list(prompt)
         flags = _flags({"chat": self._chats(models), **options, "prompt": prompts, "output": "json"})
         said = _call(["generate", f"--model={models}", *flags])
-        texts = [each["text"] for each in json.loads(said.rstrip("\n").rpartition("\n")[2])["texts"]]
+        written = json.loads(said.rstrip("\n").rpartition("\n")[2])["texts"]
+        texts = [
+            {"text": each["text"], "tool_calls": each["toolCalls"]} if "toolCalls" in each else each["text"]
+            for each in written
+        ]
         return texts[0] if isinstance(prompt, str) else texts
 
     def export(
@@ -1839,7 +1851,8 @@ def _ending(run: Run, kept_round: int, out: "Path | None") -> "list[str]":
     if run.job.get("keep") == "best":
         lines.append(f"kept the model of round {kept_round}, the best")
     lines += re.findall(r"(?m)^warning: .*", run.summary.get("remark") or "")
-    uses = "can .predict(), .generate() and .export()," if run._models else "has the model in .weights"
+    writes = ", .generate()" if run.job.get("objective") in ("language-model", "infilling") else ""
+    uses = f"can .predict(){writes} and .export()," if run._models else "has the model in .weights"
     files = f"the report is {out / 'report.html'}" if out else "out= would keep the model and a report on disk"
     return [*lines, f"The Run {uses} and has the rounds in .frame(); {files}."]
 
@@ -1942,7 +1955,9 @@ def simulate(job, sites=None, trainer=None, *, data=None, labels=None, out=None,
         if trainer is None and not isinstance(job, dict):
             options["job"] = job  # model.from may name a directory beside it
         try:
-            return simulation.run(options, in_own_process)
+            run = simulation.run(options, in_own_process)
+            run._columns = {name: options[name] for name in ("text", "prompt_column") if options.get(name)}
+            return run
         except KeyboardInterrupt:
             if out:
                 print(f"Interrupted. The same call resumes from the rounds in {out}.", file=sys.stderr)

@@ -77,6 +77,8 @@ class FineTuning(unittest.TestCase):
             for row, written in zip(answers, csv.DictReader(lines), strict=True):
                 self.assertEqual(row["prediction"], written["prediction"])
                 self.assertEqual(row["probability of good"], float(written["probability of good"]))
+        gaps = run.predict([{"text": "a", "note": "mine"}, {"text": None, "note": None}, {"text": "b", "note": ""}])
+        self.assertEqual([(row["input note"], bool(row["prediction"])) for row in gaps], [("mine", True), (None, False), ("", True)])
         self.assertLessEqual({"macro_f1", "accuracy", "training_loss"}, set(run.rounds[-1]))
         with self.assertRaisesRegex(tributary.Error, "those of: no site"):
             run.predict(texts, site="north")
