@@ -62,6 +62,7 @@
         <include>hearts/*</include>
         <include>reproduce/*/*</include>
         <include>patients/*</include>
+        <include>tools/*</include>
         <include>messages/*</include>
         <include>database/*</include>
         <include>pictures/*</include>

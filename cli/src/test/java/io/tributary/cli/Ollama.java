@@ -66,6 +66,10 @@ final class Ollama implements AutoCloseable {
     return command.start();
   }
 
+  String host() {
+    return host;
+  }
+
   void create(String model, Path modelfile) throws IOException, InterruptedException {
     Process create = start("create", model, "-f", modelfile.toString());
     String said = new String(create.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

@@ -117,7 +117,9 @@ final class UpdateExplanationTest {
                     "training_classes",
                     "threshold_counts",
                     "whole_answers",
-                    "right_answers")));
+                    "right_answers",
+                    "whole_calls",
+                    "right_calls")));
     assertThat(explanation.text())
         .contains(
             "update.total_bytes, update.chunk_bytes, update.chunk_digests, weight, metrics",

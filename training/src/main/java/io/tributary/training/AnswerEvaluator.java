@@ -31,6 +31,8 @@ final class AnswerEvaluator {
   private long right;
   private long wholeAnswers;
   private long rightAnswers;
+  private long wholeCalls;
+  private long rightCalls;
   private final BitSet rightSlots = new BitSet(); // of the batch at hand
   private final AnswerSums.Counter counter; // of a classifier
   private final EntityTally entities; // of a tagger
@@ -92,6 +94,9 @@ final class AnswerEvaluator {
     if (other.rightAnswers() != null) {
       wholeAnswers += other.rightAnswers().total();
       rightAnswers += other.rightAnswers().right();
+      RightAnswers calls = other.rightAnswers().calls();
+      wholeCalls += calls == null ? 0 : calls.total();
+      rightCalls += calls == null ? 0 : calls.right();
     }
   }
 
@@ -104,7 +109,13 @@ final class AnswerEvaluator {
         if (slot == end || batch.target(slot) == TokenBatch.NO_TARGET) {
           if (slot > start) {
             wholeAnswers++;
-            rightAnswers += rightSlots.nextClearBit(start) >= slot ? 1 : 0;
+            int isRight = rightSlots.nextClearBit(start) >= slot ? 1 : 0;
+            rightAnswers += isRight;
+            int first = sequence * batch.length();
+            if (batch.callsTool(sequence, start - first, slot - first)) {
+              wholeCalls++;
+              rightCalls += isRight;
+            }
           }
           start = slot + 1;
         }
@@ -198,8 +209,14 @@ final class AnswerEvaluator {
     loss = fields.real(loss);
     targets = fields.whole(targets);
     right = fields.whole(right);
-    wholeAnswers = fields.whole(wholeAnswers);
+    // A negative count announces those of calls, so a state without calls stays as it was.
+    long stored = fields.whole(wholeCalls == 0 ? wholeAnswers : -wholeAnswers);
+    wholeAnswers = Math.abs(stored);
     rightAnswers = fields.whole(rightAnswers);
+    if (stored < 0) {
+      wholeCalls = fields.whole(wholeCalls);
+      rightCalls = fields.whole(rightCalls);
+    }
   }
 
   long targetCount() {
@@ -216,6 +233,11 @@ final class AnswerEvaluator {
         targets,
         right,
         entities != null ? entities.sums() : counter == null ? AnswerSums.NONE : counter.sums(),
-        wholeAnswers == 0 ? null : new RightAnswers(rightAnswers, wholeAnswers));
+        wholeAnswers == 0
+            ? null
+            : new RightAnswers(
+                rightAnswers,
+                wholeAnswers,
+                wholeCalls == 0 ? null : new RightAnswers(rightCalls, wholeCalls)));
   }
 }

@@ -11,6 +11,7 @@ import io.tributary.common.job.Scores;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.scores.Interval;
 import io.tributary.common.store.Json;
+import io.tributary.training.chat.Message;
 import io.tributary.training.decode.GenerationSettings;
 import io.tributary.training.scoring.GeneratedAnswer;
 import io.tributary.training.scoring.ScoringProgress;
@@ -54,21 +55,45 @@ final class GeneratedScores {
     }
   }
 
+  private record Answered(Question question, Message reply) {}
+
   /**
-   * The components are keys of the JSON. Those of JSON count only the answers that should be JSON.
+   * The components are keys of the JSON. Those of texts count the answers that should call no tool,
+   * and those of JSON only the answers that should be JSON.
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   record Summary(
-      Share exactMatch,
-      double rougeL,
+      @Nullable CallScores calls,
+      @Nullable Share exactMatch,
+      @Nullable Double rougeL,
       @Nullable Share validJson,
       @Nullable Share sameJson,
       Map<String, Share> fields) {
-    static Summary of(List<GeneratedAnswer> answers) {
+    static Summary of(List<Answered> all) {
+      List<CallScores.Calls> calls =
+          all.stream()
+              .filter(
+                  each ->
+                      !Message.toolsOf(each.question.messages()).isEmpty()
+                          || !each.question.answer().calls().isEmpty())
+              .map(each -> new CallScores.Calls(each.question.answer().calls(), each.reply.calls()))
+              .toList();
+      List<GeneratedAnswer> answers =
+          all.stream()
+              .filter(each -> each.question.answer().calls().isEmpty())
+              .map(
+                  each ->
+                      new GeneratedAnswer(
+                          withoutThinking(each.question.expected()),
+                          withoutThinking(each.reply.content())))
+              .toList();
       List<GeneratedAnswer> json = answers.stream().filter(GeneratedAnswer::expectsJson).toList();
       return new Summary(
-          Share.of(answers.stream().map(GeneratedAnswer::isExact)),
-          answers.stream().mapToDouble(GeneratedAnswer::rougeL).average().orElseThrow(),
+          calls.isEmpty() ? null : CallScores.of(calls),
+          answers.isEmpty() ? null : Share.of(answers.stream().map(GeneratedAnswer::isExact)),
+          answers.isEmpty()
+              ? null
+              : answers.stream().mapToDouble(GeneratedAnswer::rougeL).average().orElseThrow(),
           json.isEmpty() ? null : Share.of(json.stream().map(GeneratedAnswer::isValidJson)),
           json.isEmpty() ? null : Share.of(json.stream().map(GeneratedAnswer::isSameJson)),
           json.stream()
@@ -83,7 +108,10 @@ final class GeneratedScores {
     }
 
     List<List<Object>> rows(String suffix) {
-      List<List<Object>> rows = new ArrayList<>();
+      List<List<Object>> rows = new ArrayList<>(calls == null ? List.of() : calls.rows(suffix));
+      if (exactMatch == null || rougeL == null) {
+        return rows;
+      }
       rows.add(exactMatch.row("exact match" + suffix));
       if (validJson != null && sameJson != null) {
         rows.add(sameJson.row("same JSON" + suffix));
@@ -124,8 +152,14 @@ final class GeneratedScores {
           "answers are generated for a random %d of %d conversations: for all, state --answers %2$d"
               .formatted(count, asked.size()));
     }
-    int maxTokens = Math.min(GenerationSettings.MAX_LENGTH, 2 * lengths.getMax());
+    // A needless call may be longer than every expected answer, and must still be counted.
+    int least =
+        asked.stream().anyMatch(each -> Message.useTools(each.messages()))
+            ? GenerationPredictor.MAX_TOKENS
+            : 1;
+    int maxTokens = Math.min(GenerationSettings.MAX_LENGTH, Math.max(least, 2 * lengths.getMax()));
     List<Prediction> written = new ArrayList<>();
+    Map<String, List<Answered>> groups = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
     try (GenerationPredictor predictor = new GenerationPredictor(model, true, maxTokens)) {
       for (int first = 0; first < count; first += QUESTIONS_AT_ONCE) {
         progress.at("generating answer", first, count);
@@ -134,6 +168,17 @@ final class GeneratedScores {
                 asked.subList(first, Math.min(count, first + QUESTIONS_AT_ONCE)).stream()
                     .map(Question::messages)
                     .toList()));
+      }
+      for (int i = 0; i < count; i++) {
+        Question question = asked.get(i);
+        groups
+            .computeIfAbsent(question.subgroup(), any -> new ArrayList<>())
+            .add(
+                new Answered(
+                    question,
+                    written.get(i) instanceof Prediction.Generation answer
+                        ? predictor.reply(question.messages(), answer)
+                        : Message.of(Message.Role.ASSISTANT, "")));
       }
     }
     long unfinished =
@@ -146,17 +191,6 @@ final class GeneratedScores {
       warn.accept(
           "%d of %d generated answers did not end within %d tokens, or their prompt did not fit. They are scored as they stand"
               .formatted(unfinished, count, maxTokens));
-    }
-    Map<String, List<GeneratedAnswer>> groups = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-    for (int i = 0; i < count; i++) {
-      groups
-          .computeIfAbsent(asked.get(i).subgroup(), any -> new ArrayList<>())
-          .add(
-              new GeneratedAnswer(
-                  withoutThinking(asked.get(i).expected()),
-                  written.get(i) instanceof Prediction.Generation answer
-                      ? withoutThinking(answer.text())
-                      : ""));
     }
     all = Summary.of(groups.values().stream().flatMap(List::stream).toList());
     if (groups.size() > 1) {

@@ -66,12 +66,15 @@ final class SampleAnswers {
             model,
             true,
             model.thinks() ? GenerationPredictor.MAX_TOKENS_WITH_THOUGHT : MAX_TOKENS)) {
-      return predictor.answerAll(asked.stream().map(Question::messages).toList()).stream()
-          .map(
-              answer ->
-                  answer instanceof Prediction.Generation written
-                      ? written.text() + (GenerationPredictor.isCutOff(answer) ? " [cut off]" : "")
-                      : "[" + answer.note() + "]")
+      List<Prediction> answers =
+          predictor.answerAll(asked.stream().map(Question::messages).toList());
+      return IntStream.range(0, asked.size())
+          .mapToObj(
+              i ->
+                  answers.get(i) instanceof Prediction.Generation written
+                      ? Question.shown(predictor.reply(asked.get(i).messages(), written))
+                          + (GenerationPredictor.isCutOff(written) ? " [cut off]" : "")
+                      : "[" + answers.get(i).note() + "]")
           .toList();
     }
   }

@@ -1,10 +1,12 @@
 package io.tributary.cli.generate;
 
 import io.tributary.cli.Usage;
+import io.tributary.cli.options.AnswerOptions;
 import io.tributary.training.chat.Chat;
 import io.tributary.training.chat.ChatEncoder;
 import io.tributary.training.decode.TokenText;
 import java.util.Optional;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The options of {@code generate --chat}. */
@@ -28,7 +30,18 @@ final class ChatOptions {
           "With --chat: let a reasoning model such as Qwen3 think first. Default: only if it was trained to.")
   private Boolean think;
 
+  @Mixin private AnswerOptions answers;
+
+  boolean bindsAnswers() {
+    return answers.areStated();
+  }
+
+  boolean offersTools() {
+    return !answers.tools().isEmpty();
+  }
+
   void check() {
+    Usage.require(on || !answers.areStated(), "--tools and --schema need --chat");
     Usage.require(on || (system == null && think == null), "--system and --think need --chat");
   }
 
@@ -37,6 +50,7 @@ final class ChatOptions {
     Usage.require(
         !thinks || encoder.reasons(),
         "this model's chat format has no think block: leave out --think");
-    return new Chat(encoder, words, Optional.ofNullable(system), thinks);
+    return new Chat(encoder, words, Optional.ofNullable(system), thinks)
+        .offering(answers.tools(), answers.schema());
   }
 }

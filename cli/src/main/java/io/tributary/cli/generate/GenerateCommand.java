@@ -17,8 +17,10 @@ import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.training.chat.Chat;
 import io.tributary.training.chat.ChatEncoder;
+import io.tributary.training.chat.Message;
 import io.tributary.training.decode.ByteText;
 import io.tributary.training.decode.DecodingEngines;
+import io.tributary.training.decode.GeneratedText;
 import io.tributary.training.decode.GenerationSettings;
 import io.tributary.training.decode.StopSequences;
 import io.tributary.training.decode.TextGenerator;
@@ -43,6 +45,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -157,10 +160,16 @@ final class GenerateCommand extends Verb {
 
   @Mixin private ChatOptions chat = new ChatOptions();
 
+  /** Finds an answer's calls; null without tools. */
+  private Function<String, Message> replies;
+
   @Override
   public Integer call() throws IOException {
     GenerationSettings settings = Usage.checked(this::settings);
     chat.check();
+    Usage.require(
+        !chat.bindsAnswers() || (beams == null && stops.isEmpty()),
+        "--tools and --schema do not go with --beams or --stop: leave those out");
     List<String> texts = chat.on && prompts.isEmpty() && promptFile == null ? List.of() : prompts();
     ModelDescription description = new ModelDirectory(model).description();
     JobOutline.requireRoomToAnswer(description.config());
@@ -186,6 +195,11 @@ final class GenerateCommand extends Verb {
       }
       try (ChatEncoder encoder = ChatEncoder.toTalk(config, tokenizerFile())) {
         Chat talk = chat.begin(encoder, text, Histories.of(model, description).thinks());
+        Usage.checked(() -> talk.unbound(List.of()))
+            .ifPresent(note -> err().println("warning: " + note));
+        if (chat.offersTools()) {
+          replies = answer -> talk.reply(List.of(), answer);
+        }
         talk(talk, new TextGenerator(config, weights, talk, engine), texts, settings);
       }
     }
@@ -227,7 +241,14 @@ final class GenerateCommand extends Verb {
     TextGenerator.Generation generation =
         Usage.checked(() -> generator.generate(texts, settings, display.listener()));
     LiveLine.finish();
-    display.finish(generation);
+    display.finish(generation, replies);
+    if (chat.bindsAnswers()
+        && generation.texts().stream()
+            .anyMatch(text -> text.ending() == GeneratedText.Ending.LENGTH)) {
+      err()
+          .println(
+              "warning: an answer is cut off, so its JSON may not be whole: raise --max-tokens");
+    }
     if (showCache) {
       err().printf(Locale.ROOT, "cache: %,d bytes%n", generation.cacheBytes());
     }

@@ -5,6 +5,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.cli.progress.Activity;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.store.Json;
+import io.tributary.training.chat.Message;
+import io.tributary.training.chat.ToolCall;
 import io.tributary.training.decode.GeneratedText;
 import io.tributary.training.decode.TextGenerator.Generation;
 import io.tributary.training.decode.TextGenerator.Listener;
@@ -13,6 +15,7 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
 
 /**
  * What {@code tributary generate} prints: one text as it grows, several when they are finished, or
@@ -60,11 +63,16 @@ public final class GenerationDisplay {
    * Prints what is not printed yet; of several prompts each with its text, a blank line between.
    */
   public void finish(Generation generation) throws IOException {
+    finish(generation, null);
+  }
+
+  /** The same; {@code replies} finds an answer's calls, and is null without tools. */
+  void finish(Generation generation, Function<String, Message> replies) throws IOException {
     if (streaming) {
       begin();
       print("\n");
     } else if (json) {
-      json(generation);
+      json(generation, replies);
     } else {
       for (int p = 0; p < prompts.size(); p++) {
         print(
@@ -77,18 +85,23 @@ public final class GenerationDisplay {
   }
 
   /** Prints one object on one line. */
-  private void json(Generation generation) throws IOException {
+  private void json(Generation generation, Function<String, Message> replies) throws IOException {
     ObjectNode json = Json.MAPPER.createObjectNode();
     json.put("cacheBytes", generation.cacheBytes());
     ArrayNode texts = json.putArray("texts");
     for (int p = 0; p < prompts.size(); p++) {
       GeneratedText text = generation.texts().get(p);
-      texts
-          .addObject()
-          .put("prompt", prompts.get(p))
-          .put("text", text.text())
-          .put("tokens", text.tokens().size())
-          .put("ending", text.ending().toString());
+      ObjectNode one =
+          texts
+              .addObject()
+              .put("prompt", prompts.get(p))
+              .put("text", text.text())
+              .put("tokens", text.tokens().size())
+              .put("ending", text.ending().toString());
+      if (replies != null) {
+        Message reply = replies.apply(text.text());
+        one.put("text", reply.content()).putArray("toolCalls").addAll(ToolCall.json(reply.calls()));
+      }
     }
     print(Json.MAPPER.writeValueAsString(json) + "\n");
   }

@@ -6,18 +6,23 @@ import io.tributary.cli.options.NewOutput;
 import io.tributary.client.predict.internal.kinds.AskedModel;
 import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.base.TextWindows;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.history.Histories;
+import io.tributary.common.job.Objective;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
 import io.tributary.common.store.Json;
 import io.tributary.common.store.NewTarget;
 import io.tributary.common.time.Durations;
 import io.tributary.common.usage.Require;
+import io.tributary.training.chat.ChatFormats;
 import io.tributary.training.chat.Modelfile;
 import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
+import io.tributary.training.export.internal.tensors.Bfloat16Export;
 import io.tributary.training.peft.AdapterMerge;
 import io.tributary.training.pretrained.CheckpointImport;
 import io.tributary.training.pretrained.PretrainedModel;
@@ -89,8 +94,16 @@ final class ModelExportCommand extends Verb {
       description = "The directory or file to make; never overwritten.")
   private Path out;
 
-  @Option(names = "--type", description = "f32 or f16. Default: f32.")
-  private WeightType type = WeightType.F32;
+  private enum Numbers {
+    F32,
+    F16,
+    BF16
+  }
+
+  @Option(
+      names = "--type",
+      description = "f32, f16, or for safetensors and peft also bf16. Default: f32.")
+  private Numbers type = Numbers.F32;
 
   @Option(
       names = "--tokenizer",
@@ -125,10 +138,15 @@ final class ModelExportCommand extends Verb {
     Require.that(
         network == null || format == Format.DL4J, "--network is for --format dl4j: leave it out");
     Require.that(
-        type == WeightType.F32 || (network == null && format != Format.TRIBUTARY),
-        "--type is f16 but --format "
+        type == Numbers.F32 || (network == null && format != Format.TRIBUTARY),
+        "--type is "
+            + shown(type)
+            + " but --format "
             + shown(format)
             + " keeps the weights as they are: leave it out");
+    Require.that(
+        type != Numbers.BF16 || format == Format.SAFETENSORS || format == Format.PEFT,
+        "--type is bf16 but --format " + shown(format) + " does not have it: take f16 or f32");
     return format == Format.TRIBUTARY ? deploy(start) : convert(start);
   }
 
@@ -154,7 +172,10 @@ final class ModelExportCommand extends Verb {
         format == Format.SAFETENSORS && tokenizer == null
             ? CheckpointImport.sourceOf(named).orElse(named)
             : named;
-    ModelDescription description = model.description();
+    ModelDescription description = withTools(model.description(), named);
+    Require.that(
+        type != Numbers.BF16 || description.model() != null,
+        "--type bf16 is for models of texts: take f16 or f32");
     Path beside = directory.resolve(PretrainedModel.TOKENIZER_FILE);
     ModelExport export =
         network != null
@@ -162,7 +183,7 @@ final class ModelExportCommand extends Verb {
             : ModelExport.plan(
                 description,
                 ModelExport.Format.valueOf(format.name()),
-                type,
+                type == Numbers.F16 ? WeightType.F16 : WeightType.F32,
                 tokenizer == null ? beside : tokenizer);
     write(export.withHistoryOf(named, nameSites), model, description);
     Path modelfile =
@@ -209,6 +230,16 @@ final class ModelExportCommand extends Verb {
               "warning: the job has model.personal, and the coordinator's model has these tensors untrained: export the one under finished/ in a site's home");
     }
     return report(named, modelfile, start);
+  }
+
+  private static ModelDescription withTools(ModelDescription description, ModelDirectory named) {
+    TransformerConfig config = description.model();
+    return config != null
+            && config.base() != null
+            && Objective.of(config) == Objective.LANGUAGE_MODEL
+            && Histories.of(named).mayCallTools()
+        ? Kinds.with(description, "model", ChatFormats.namingTools(config))
+        : description;
   }
 
   private int report(ModelDirectory named, @Nullable Path modelfile, long start) {
@@ -273,7 +304,14 @@ final class ModelExportCommand extends Verb {
             out,
             () -> {
               export.requireFree(out);
-              export.write(model.weights(description), out);
+              export.write(model.weights(model.description()), out);
+              if (type == Numbers.BF16) {
+                Bfloat16Export.round(out);
+              }
+              if (format == Format.SAFETENSORS && description.config().base() != null) {
+                SourceExtras.copy(
+                    description.config().base(), out, text -> err().println("warning: " + text));
+              }
               return out;
             });
   }

@@ -4,6 +4,7 @@ import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.cli.model.ModelHome;
 import io.tributary.cli.model.ModelPath;
+import io.tributary.cli.options.AnswerOptions;
 import io.tributary.cli.options.NewOutput;
 import io.tributary.cli.options.TableOptions;
 import io.tributary.cli.options.ThinkOption;
@@ -142,6 +143,7 @@ final class PredictCommand extends Verb {
   private Integer maxTokens;
 
   @Mixin private ThinkOption thinking;
+  @Mixin private AnswerOptions answers;
   @Mixin private TableOptions tables;
 
   private final Counted shown = new Counted();
@@ -164,6 +166,9 @@ final class PredictCommand extends Verb {
                 .contains(Objective.of(description.config()));
     Usage.require(
         writes || maxTokens == null, "--max-tokens is for a model that writes text: leave it out");
+    Usage.require(
+        writes || !answers.areStated(),
+        "--tools and --schema are for a model that writes text: leave them out");
     Usage.require(
         !ofAnalysis || !explain,
         "--explain is for neural networks: `tributary model show` prints the coefficients or feature importance of an analysis");
@@ -258,7 +263,7 @@ final class PredictCommand extends Verb {
     LiveLine.show("reading " + data.getFileName());
     PromptRows prompts = new PromptRows(tables.prompts(data, text), this::warn);
     rows = prompts.count();
-    unanswered = new PromptAnswers(prompts).write(asked, longest, out, out(), err());
+    unanswered = new PromptAnswers(prompts, answers).write(asked, longest, out, out(), err());
   }
 
   private void answerImages(AskedModel asked, OutputDecoder outputs) throws IOException {

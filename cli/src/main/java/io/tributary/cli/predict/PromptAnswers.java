@@ -1,5 +1,8 @@
 package io.tributary.cli.predict;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.tributary.cli.Usage;
+import io.tributary.cli.options.AnswerOptions;
 import io.tributary.cli.options.NewOutput;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
@@ -9,6 +12,10 @@ import io.tributary.client.predict.internal.kinds.AskedModel;
 import io.tributary.client.predict.internal.kinds.GenerationPredictor;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.store.Json;
+import io.tributary.training.chat.Message;
+import io.tributary.training.chat.Tool;
+import io.tributary.training.chat.ToolCall;
+import io.tributary.training.grammar.JsonSchema;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Writer;
@@ -17,8 +24,8 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BiConsumer;
-import java.util.stream.IntStream;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -28,14 +35,28 @@ final class PromptAnswers {
   /** Enough to fill the batches, and few enough that progress shows. */
   private static final int ROWS_AT_ONCE = 64;
 
+  private static final String CALLS = "tool_calls";
+
   private final PromptRows rows;
+  private final List<Tool> tools;
+  private final Optional<JsonSchema> schema;
   private final Counted shown = new Counted();
   private long done;
   private long unanswered;
   private long cutOff;
 
-  PromptAnswers(PromptRows rows) {
+  /** Takes a row's answer without its calls, and these. */
+  private interface Sink {
+    void add(PromptRows.Row row, Prediction answer, List<JsonNode> calls);
+  }
+
+  PromptAnswers(PromptRows rows, AnswerOptions options) {
+    Usage.require(
+        !options.areStated() || rows.shape() != PromptRows.Shape.TEXTS,
+        "--tools and --schema are for prompts, but the rows are texts to continue: name --prompt-column");
     this.rows = rows;
+    this.tools = options.tools();
+    this.schema = options.schema();
   }
 
   /**
@@ -48,7 +69,7 @@ final class PromptAnswers {
         switch (rows.shape()) {
           case CONVERSATIONS -> true;
           case TEXTS -> false;
-          case LINES -> GenerationPredictor.chats(model);
+          case LINES -> GenerationPredictor.chats(model) || !tools.isEmpty() || schema.isPresent();
         };
     LiveLine.finish();
     err.println(
@@ -71,7 +92,7 @@ final class PromptAnswers {
           out,
           writer ->
               answerAll(
-                  predictor,
+                  predictor.offering(tools, schema),
                   String.valueOf(file).matches("(?i).*\\.(jsonl|ndjson)")
                       ? asJson(writer)
                       : asCsv(writer, file == null)));
@@ -85,14 +106,27 @@ final class PromptAnswers {
     return unanswered;
   }
 
-  private void answerAll(
-      GenerationPredictor predictor, BiConsumer<PromptRows.Row, Prediction> sink) {
+  private boolean hasTools() {
+    return rows.hasTools() || !tools.isEmpty();
+  }
+
+  private void answerAll(GenerationPredictor predictor, Sink sink) {
     List<PromptRows.Row> part = new ArrayList<>();
     Runnable answer =
         () -> {
           List<Prediction> answers =
               predictor.answerAll(part.stream().map(PromptRows.Row::messages).toList());
-          IntStream.range(0, part.size()).forEach(i -> sink.accept(part.get(i), answers.get(i)));
+          for (int i = 0; i < part.size(); i++) {
+            if (answers.get(i) instanceof Prediction.Generation written) {
+              Message reply = predictor.reply(part.get(i).messages(), written);
+              sink.add(
+                  part.get(i),
+                  new Prediction.Generation(reply.content(), written.note()),
+                  ToolCall.json(reply.calls()));
+            } else {
+              sink.add(part.get(i), answers.get(i), List.of());
+            }
+          }
           unanswered += answers.stream().filter(Prediction.Unanswered.class::isInstance).count();
           cutOff += answers.stream().filter(GenerationPredictor::isCutOff).count();
           done += part.size();
@@ -109,33 +143,42 @@ final class PromptAnswers {
     answer.run();
   }
 
-  private BiConsumer<PromptRows.Row, Prediction> asCsv(Writer writer, boolean toTerminal) {
+  private Sink asCsv(Writer writer, boolean toTerminal) {
     List<String> names = rows.names();
     AnswerCsv csv =
         new AnswerCsv(
             writer,
             new AnswerCsv.Style(List.of(), false, false, toTerminal, false),
-            names.stream().map(this::freeName).toList());
-    return (row, answer) ->
+            Stream.concat(
+                    names.stream().map(this::freeName), Stream.of(CALLS).filter(any -> hasTools()))
+                .toList());
+    return (row, answer, calls) ->
         csv.add(
-            names.stream()
-                .map(row.fields()::get)
-                .map(
-                    value ->
-                        value == null
-                            ? ""
-                            : value.tree() == null ? value.cell() : value.tree().toString())
+            Stream.concat(
+                    names.stream()
+                        .map(row.fields()::get)
+                        .map(
+                            value ->
+                                value == null
+                                    ? ""
+                                    : value.tree() == null
+                                        ? value.cell()
+                                        : value.tree().toString()),
+                    Stream.of(Json.of(calls)).filter(any -> hasTools()))
                 .toList(),
             answer,
             "");
   }
 
-  private BiConsumer<PromptRows.Row, Prediction> asJson(Writer writer) {
-    return (row, answer) -> {
+  private Sink asJson(Writer writer) {
+    return (row, answer, calls) -> {
       Map<String, @Nullable Object> fields = new LinkedHashMap<>();
       row.fields().forEach((name, value) -> fields.put(freeName(name), value.json()));
       fields.put(
           "prediction", answer instanceof Prediction.Generation written ? written.text() : null);
+      if (hasTools()) {
+        fields.put(CALLS, calls);
+      }
       fields.put("note", answer.note());
       try {
         writer.write(Json.of(fields) + "\n");
@@ -148,7 +191,8 @@ final class PromptAnswers {
   /** An input may be called note too, and must not be lost. */
   private String freeName(String name) {
     String free = name;
-    while ((name.equals("prediction") || name.equals("note")) && rows.names().contains(free)) {
+    while ((name.equals("prediction") || name.equals("note") || (name.equals(CALLS) && hasTools()))
+        && rows.names().contains(free)) {
       free = "input " + free;
     }
     return free;

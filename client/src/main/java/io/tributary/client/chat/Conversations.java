@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,6 +48,7 @@ public final class Conversations {
       ConversationReport report,
       Optional<String> unwritable,
       boolean thinks,
+      boolean hasTools,
       AtomicBoolean warned) {}
 
   private final TextStore texts;
@@ -140,17 +142,20 @@ public final class Conversations {
         counted(examples, standsIn ? null : contextLength),
         standsIn ? Optional.empty() : unwritable(examples, encoder),
         encoder.reasons() && mostlyThink(),
+        sample().anyMatch(Message::useTools),
         new AtomicBoolean(standsIn));
   }
 
   private boolean mostlyThink() {
-    int sampled = Math.min(texts.count(), SAMPLED);
     long thinking =
-        IntStream.range(0, sampled)
-            .mapToObj(i -> messages(texts.annotated((int) ((long) i * texts.count() / sampled))))
-            .filter(messages -> messages.stream().anyMatch(ChatText::learnsToThink))
-            .count();
-    return 2 * thinking > sampled;
+        sample().filter(messages -> messages.stream().anyMatch(ChatText::learnsToThink)).count();
+    return 2 * thinking > Math.min(texts.count(), SAMPLED);
+  }
+
+  private Stream<List<Message>> sample() {
+    int sampled = Math.min(texts.count(), SAMPLED);
+    return IntStream.range(0, sampled)
+        .mapToObj(i -> messages(texts.annotated((int) ((long) i * texts.count() / sampled))));
   }
 
   /**
@@ -162,7 +167,10 @@ public final class Conversations {
     Encoded encoded = encoded(job);
     ConversationReport report = encoded.report();
     ConversationFit.Builder fit =
-        ConversationFit.newBuilder().setThinks(encoded.thinks()).setWithheld(!withShares);
+        ConversationFit.newBuilder()
+            .setThinks(encoded.thinks())
+            .setTools(encoded.hasTools())
+            .setWithheld(!withShares);
     int context = job.model().textConfig().contextLength();
     if (withShares && report.contextLength() == null) {
       long tooLong =

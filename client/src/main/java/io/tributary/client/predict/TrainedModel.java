@@ -17,11 +17,13 @@ import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.VisionRules;
 import io.tributary.common.usage.Require;
 import io.tributary.training.decode.GenerationSettings;
+import io.tributary.training.grammar.JsonSchema;
 import io.tributary.training.hub.Hub;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
@@ -110,6 +112,20 @@ public final class TrainedModel {
         Input.TEXT,
         result,
         () -> new GenerationPredictor(model, GenerationPredictor.chats(model), maxTokens));
+  }
+
+  /**
+   * Makes a predictor whose answers are JSON that fits a JSON Schema. An answer that is cut off
+   * after {@code maxTokens} is no whole JSON, and its note says so.
+   */
+  public Predictor<String, Prediction.Generation> jsonPredictor(String schema, int maxTokens) {
+    Require.range("maxTokens", maxTokens, 1, GenerationSettings.MAX_LENGTH);
+    JsonSchema form = Require.checked(() -> JsonSchema.parse(schema));
+    return predictor(
+        Input.TEXT,
+        Prediction.Generation.class,
+        () ->
+            new GenerationPredictor(model, true, maxTokens).offering(List.of(), Optional.of(form)));
   }
 
   /** Makes a predictor for pairs of texts. */

@@ -7,6 +7,7 @@ import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.Momentum;
 import io.tributary.common.algorithm.ServerRules;
 import io.tributary.common.algorithm.SiteSteps;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
@@ -15,6 +16,7 @@ import io.tributary.common.job.internal.PrivateScore;
 import io.tributary.common.job.internal.keys.DefaultsVersion;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.model.Architecture;
+import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.PositionRules;
 import io.tributary.common.model.Stack;
@@ -83,7 +85,9 @@ public final class FineTuningDefaults {
     SITE_VALUES(Release.E80562DA, Sites.ALL),
     POOLED_CELLS(Release.E80562DA, Sites.ALL),
     NAMED_SCHEDULE(Release.FAA16011, Sites.NEWER),
-    WHOLE_CONVERSATIONS(Release.FAA16011, Sites.NEWER);
+    WHOLE_CONVERSATIONS(Release.FAA16011, Sites.NEWER),
+    TOOL_FORMAT(Release.FAA16011, Sites.NEWER),
+    NATIVE_GRANITE_4(Release.FAA16011, Sites.NEWER);
 
     /** The releases that read {@code model.from}, newest first. */
     public enum Release {
@@ -218,7 +222,7 @@ public final class FineTuningDefaults {
    * Returns the checkpoint as described for the engine that the job and its initial weights need.
    */
   static Pretrained checkpoint(StatedJob stated) {
-    Pretrained read = Objects.requireNonNull(stated.pretrained());
+    Pretrained read = withToolsIfTaken(stated, Objects.requireNonNull(stated.pretrained()));
     boolean lacksBiases =
         !read.model().biases()
             && stated.keys().at("/model/tuning/kind").asText().equals("bias-only");
@@ -229,9 +233,23 @@ public final class FineTuningDefaults {
             ? Architecture.of(stated.start()).isPresent()
             : lacksBiases
                 || !stated.takes(builtIn)
+                || (PyTorchDescription.isGranite4(read.model().base())
+                    && !stated.takes(NewDefault.NATIVE_GRANITE_4))
                 || (PyTorchDescription.needsSecondVersion(read.model().base())
                     && !stated.takes(NewDefault.NATIVE_ENCODERS_2));
     return needsPyTorch ? PyTorchDescription.describe(read) : read;
+  }
+
+  private static Pretrained withToolsIfTaken(StatedJob stated, Pretrained read) {
+    BaseModel base = read.model().base();
+    if (base.chatFormat() == null
+        || base.chatFormat().tools() == null
+        || stated.takes(NewDefault.TOOL_FORMAT)
+        || stated.states("model.chat-format.tools")) {
+      return read;
+    }
+    base = Kinds.with(base, "chat-format", Kinds.with(base.chatFormat(), "tools", null));
+    return Kinds.with(read, "model", read.model().edit().base(base).build());
   }
 
   /** Returns the pooling of a job that states none; null for the checkpoint's own. */

@@ -45,6 +45,15 @@ public final class PyTorchDescription {
     return base != null && base.variant() != null && base.variant().decoder() != null;
   }
 
+  /** Whether it is a dense Granite 4, which release 0.4.0 still gave to PyTorch. */
+  public static boolean isGranite4(@Nullable BaseModel base) {
+    return base != null && base.variant() != null && isGranite4(base.variant());
+  }
+
+  public static boolean isGranite4(BaseVariant variant) {
+    return variant.decoder() != null && variant.decoder().type().equals("granitemoehybrid");
+  }
+
   /** Whether it is a ModernBERT that release 0.3.0 still gave to PyTorch. */
   public static boolean needsSecondVersion(@Nullable BaseModel base) {
     return base != null
@@ -172,10 +181,29 @@ public final class PyTorchDescription {
     add("model.embed_tokens.weight", Role.EMBEDDING, model.vocabularySize(), width);
     for (int layer = 0; layer < model.layers(); layer++) {
       String at = "model.layers." + layer + ".";
+      boolean fused = isGranite4(model.base());
+      if (fused) {
+        norm(at + "input_layernorm", Role.OTHER);
+        norm(at + "post_attention_layernorm", Role.OTHER);
+        linear(
+            at + "shared_mlp.input_linear",
+            Role.FEEDFORWARD_INPUT,
+            2 * model.feedForwardWidth(),
+            width);
+        // The PyTorch engine has given it this role, and begun jobs keep it.
+        linear(
+            at + "shared_mlp.output_linear",
+            Role.FEEDFORWARD_INPUT,
+            width,
+            model.feedForwardWidth());
+      }
       linear(at + "self_attn.q_proj", Role.ATTENTION_INPUT, model.attentionWidth(), width);
       linear(at + "self_attn.k_proj", Role.ATTENTION_INPUT, keyWidth, width);
       linear(at + "self_attn.v_proj", Role.ATTENTION_INPUT, keyWidth, width);
       linear(at + "self_attn.o_proj", Role.ATTENTION_OUTPUT, width, model.attentionWidth());
+      if (fused) {
+        continue;
+      }
       if (gemma) {
         add(at + "self_attn.q_norm.weight", Role.OTHER, model.headWidth());
         add(at + "self_attn.k_norm.weight", Role.OTHER, model.headWidth());

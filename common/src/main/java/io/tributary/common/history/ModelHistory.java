@@ -152,6 +152,15 @@ public record ModelHistory(Origin origin, List<TrainingJob> jobs) {
         .anyMatch(note -> note.kind() == PlanNote.Kind.THINKS);
   }
 
+  /** Whether a job has taught it to call tools, or may have: under DP-SGD no site says so. */
+  public boolean mayCallTools() {
+    return jobs.stream()
+        .anyMatch(
+            job ->
+                job.noise() == TrainingJob.Noise.DP_SGD
+                    || job.notes().anyMatch(note -> note.kind() == PlanNote.Kind.TOOLS));
+  }
+
   public ModelPrivacy privacy() {
     return ModelPrivacy.of(origin, jobs);
   }

@@ -51,6 +51,8 @@ public record PlanNote(
     CONVERSATIONS_UNCOUNTED,
     @JsonProperty("thinks")
     THINKS,
+    @JsonProperty("tools")
+    TOOLS,
     @JsonProperty("rare-tokens")
     RARE_TOKENS,
     @JsonProperty("rows-left-out")
@@ -113,6 +115,7 @@ public record PlanNote(
             Kind.PROSE,
             Kind.CONVERSATIONS_UNCOUNTED,
             Kind.THINKS,
+            Kind.TOOLS,
             Kind.RARE_TOKENS,
             Kind.MERGED,
             Kind.POOLED_CELLS,
@@ -176,6 +179,8 @@ public record PlanNote(
                       .formatted(who)
                   : "Some conversations may be too long for model.context-length at %s%s. A site counts their tokens once it has the model, and `job show` then says how many are cut off."
                       .formatted(who, why);
+          case TOOLS ->
+              "The conversations have tools, so the model learns to call them. `tributary evaluate` scores its calls.";
           case THINKS ->
               "Most answers of a site have a think block, so the trained model thinks before it answers. If other answers have none, ask for those with --no-think.";
           case FALLBACK_FOR_RELEASE ->

@@ -22,6 +22,7 @@ import java.util.function.Function;
  *     as in Qwen3
  * @param order of the roles
  * @param thinking what else a reasoning model's template does; null if nothing
+ * @param tools how it writes tools; null if its template has none, or none that can be reproduced
  */
 public record ChatFormat(
     String begin,
@@ -33,7 +34,8 @@ public record ChatFormat(
     Boolean systemInUser,
     Boolean reasoning,
     Order order,
-    Thinking thinking) {
+    Thinking thinking,
+    Tools tools) {
   private static final int MAX_CHARS = 4096;
   private static final int MAX_RESERVED = 32;
 
@@ -146,6 +148,80 @@ public record ChatFormat(
     }
   }
 
+  /** How the definition of a tool is spelled. */
+  public enum Notation {
+    /** With a space after each comma and colon. */
+    @JsonProperty("json")
+    JSON,
+    /** Without spaces. */
+    @JsonProperty("compact")
+    COMPACT,
+    /** Indented by four spaces. */
+    @JsonProperty("indented")
+    INDENTED,
+    /** As Python prints a dictionary. */
+    @JsonProperty("python")
+    PYTHON
+  }
+
+  /**
+   * What stands around the items of a list.
+   *
+   * @param between null if there can be only one
+   */
+  public record Joints(String before, String between, String after) {
+    /** Checks the lengths. */
+    public Joints {
+      before = checked("tools", before);
+      between = between == null ? null : checked("tools", between);
+      after = checked("tools", after);
+    }
+  }
+
+  /**
+   * How tools, their calls and their results are written. The tools follow the system message.
+   *
+   * @param beforeSystem in place of {@code system.before}; or null
+   * @param withoutSystem all between {@code begin} and the tools, if there is no system message;
+   *     null if the default one stands there
+   * @param inUser whether the first user's message follows the tools without {@code user.before}
+   * @param calls each is {@code {"name": NAME, argumentsKey: ARGUMENTS}}
+   * @param afterText between an answer's text and its calls; null if it cannot have both
+   * @param results around those that follow each other, with the marks of their turn
+   * @param quotesResults whether a result is written as a JSON string
+   */
+  public record Tools(
+      String beforeSystem,
+      String withoutSystem,
+      Joints list,
+      Notation notation,
+      Boolean inUser,
+      Joints calls,
+      String argumentsKey,
+      String afterText,
+      Joints results,
+      Boolean quotesResults) {
+    /** Fills defaults and checks every value. */
+    public Tools {
+      beforeSystem = beforeSystem == null ? null : checked("tools", beforeSystem);
+      withoutSystem = withoutSystem == null ? null : checked("tools", withoutSystem);
+      Checks.required("model.chat-format.tools.list", list);
+      Checks.required("model.chat-format.tools.list.between", list.between());
+      notation = notation == null ? Notation.JSON : notation;
+      inUser = Boolean.TRUE.equals(inUser);
+      Checks.required("model.chat-format.tools.calls", calls);
+      argumentsKey = argumentsKey == null ? "arguments" : argumentsKey;
+      if (!argumentsKey.matches("(?!name$)\\w{1,32}")) {
+        throw new IllegalArgumentException(
+            "model.chat-format.tools.arguments-key must be a word such as arguments");
+      }
+      afterText = afterText == null ? null : checked("tools", afterText);
+      Checks.required("model.chat-format.tools.results", results);
+      Checks.required("model.chat-format.tools.results.between", results.between());
+      quotesResults = Boolean.TRUE.equals(quotesResults);
+    }
+  }
+
   /** Fills defaults and checks every value. */
   public ChatFormat {
     begin = checked("begin", begin);
@@ -165,7 +241,36 @@ public record ChatFormat(
             && (thinking.beforeSystem() != null || thinking.defaultSystem() != null))) {
       Checks.required("model.chat-format.system", system);
     }
+    if (tools != null && defaultSystem == null) {
+      Checks.required("model.chat-format.tools.without-system", tools.withoutSystem());
+    }
     order = systemInUser ? Order.ALTERNATING : order == null ? Order.ANY : order;
+  }
+
+  /** A format without {@code tools}. */
+  public ChatFormat(
+      String begin,
+      Turn system,
+      Turn user,
+      Turn assistant,
+      String end,
+      String defaultSystem,
+      Boolean systemInUser,
+      Boolean reasoning,
+      Order order,
+      Thinking thinking) {
+    this(
+        begin,
+        system,
+        user,
+        assistant,
+        end,
+        defaultSystem,
+        systemInUser,
+        reasoning,
+        order,
+        thinking,
+        null);
   }
 
   /** A format without {@code thinking}. */
@@ -238,6 +343,7 @@ public record ChatFormat(
     private Boolean reasoning;
     private Order order;
     private Thinking thinking;
+    private Tools tools;
 
     private Builder() {}
 
@@ -291,6 +397,11 @@ public record ChatFormat(
       return this;
     }
 
+    public Builder tools(Tools tools) {
+      this.tools = tools;
+      return this;
+    }
+
     /** Makes the record, with the checks of its constructor. */
     public ChatFormat build() {
       return new ChatFormat(
@@ -303,7 +414,8 @@ public record ChatFormat(
           systemInUser,
           reasoning,
           order,
-          thinking);
+          thinking,
+          tools);
     }
   }
 }

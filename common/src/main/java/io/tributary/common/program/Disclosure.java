@@ -55,7 +55,7 @@ public enum Disclosure {
       "So that a job can be planned while a site is away, it tells its limits of rounds and bytes, the digests that it has pinned or approved, and whether it gives exact sums of a table."),
   SEED("A site reports whether it has overridden the seed of its own trainer."),
   CONVERSATION_FIT(
-      "For a language model without differential privacy, a site reports whether most of its answers have a think block. If it gives statistics, it adds the percentages of its conversations that are too long or left out, and the length that its memory allows."),
+      "For a language model without differential privacy, a site reports whether most of its answers have a think block, and whether it has tools. An evaluation counts the right calls apart from the other answers. If it gives statistics, it adds the percentages of its conversations that are too long or left out, and the length that its memory allows."),
   ROWS_LEFT_OUT(
       "For a table without differential privacy, a site that gives statistics names the columns for which it leaves out the rows of at least 10 persons."),
   NOISY_RANKING(

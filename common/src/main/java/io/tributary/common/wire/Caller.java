@@ -127,6 +127,12 @@ public record Caller(
   /** The same for Gemma 3, Mistral, SmolLM3 and Granite on the built-in engine. */
   public static final String DECODERS = "decoders/1";
 
+  /** The same for dense Granite 4. */
+  public static final String DECODERS_2 = "decoders/2";
+
+  /** The same for a chat format with {@code tools}. */
+  public static final String TOOLS = "tools/1";
+
   /** The same for {@code model.head.window}. */
   public static final String WINDOWS = "windows/1";
 
@@ -192,6 +198,8 @@ public record Caller(
           BEGIN_TOKENS,
           MIN_PASSES,
           SCHEDULES,
+          DECODERS_2,
+          TOOLS,
           TRAINER_SETTINGS,
           TASK_JOBS,
           STUDIES);

@@ -63,6 +63,6 @@ class DisclosureTest {
             "datasets remarks limits",
             "datasets approved_jobs",
             "name max_rounds max_bytes jobs models unsolved_methods",
-            "cut_percent left_out_percent max_tokens long_in_bytes_percent thinks withheld");
+            "cut_percent left_out_percent max_tokens long_in_bytes_percent thinks withheld tools");
   }
 }

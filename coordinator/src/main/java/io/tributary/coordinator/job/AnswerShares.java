@@ -1,5 +1,6 @@
 package io.tributary.coordinator.job;
 
+import io.tributary.common.config.Kinds;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.Measured;
 import io.tributary.common.page.Sheet;
@@ -75,6 +76,14 @@ public final class AnswerShares {
   /** The lines for the end of a run. */
   public List<JobNote> notes() {
     List<JobNote> notes = new ArrayList<>();
+    if (scored.rightAnswers().calls() != null) {
+      notes.add(
+          JobNote.result(
+              "call accuracy (answers that call tools): " + shown(scored.rightAnswers().calls())));
+      if (!worstFirst.isEmpty()) {
+        notes.add(JobNote.result("  by site: " + callsBySite()));
+      }
+    }
     notes.add(JobNote.result("answer accuracy (every token is right): " + pooled()));
     if (scored.rightAnswers().right() == 0) {
       notes.add(JobNote.result("  " + legend()));
@@ -83,6 +92,15 @@ public final class AnswerShares {
     }
     warnings().stream().map(JobNote::warning).forEach(notes::add);
     return notes;
+  }
+
+  private String callsBySite() {
+    return named(
+        worstFirst.stream()
+            .filter(site -> site.rightAnswers().calls() != null)
+            .map(site -> Kinds.with(site, "right-answers", site.rightAnswers().calls()))
+            .sorted(Comparator.comparingDouble(site -> site.rightAnswers().share()))
+            .toList());
   }
 
   private String legend() {

@@ -146,7 +146,12 @@ final class EvaluationDriver extends Phase {
             || context.spec().objective() != Objective.LANGUAGE_MODEL
             || context.spec().protectsRecords()
         ? null
-        : new RightAnswers(report.getRightAnswers(), report.getWholeAnswers());
+        : new RightAnswers(
+            report.getRightAnswers(),
+            report.getWholeAnswers(),
+            report.getWholeCalls() == 0
+                ? null
+                : new RightAnswers(report.getRightCalls(), report.getWholeCalls()));
   }
 
   private static AnswerSums answers(EvaluationReport report) {

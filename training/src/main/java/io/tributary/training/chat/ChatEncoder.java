@@ -1,5 +1,6 @@
 package io.tributary.training.chat;
 
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.ChatFormat;
@@ -16,6 +17,7 @@ import io.tributary.training.tokens.TokenizerFile;
 import java.nio.file.Path;
 import java.text.Normalizer;
 import java.util.BitSet;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +47,9 @@ public final class ChatEncoder implements AutoCloseable {
   private final OptionalInt decoderStart; // of an encoder-decoder
   private final Map.Entry<Integer, String> endOfTurn;
   private final Pattern special;
+  private final Pattern ofTools;
+  private String name = "this model";
+  private byte @Nullable [][] spellings; // guarded by this
   private final Map<String, String> marked = new ConcurrentHashMap<>();
 
   private ChatEncoder(ChatFormat format, MarkedTokenizer tokenizer, OptionalInt decoderStart) {
@@ -59,9 +64,15 @@ public final class ChatEncoder implements AutoCloseable {
                   return UserErrorException.usage(
                       "the model has no special token that ends an answer: name one in model.chat-format, or take another model");
                 });
-    this.special =
-        Pattern.compile(
-            tokenizer.special().values().stream()
+    this.special = anyOf(tokenizer.special().values());
+    this.ofTools = anyOf(tokenizer.ofTools());
+  }
+
+  private static Pattern anyOf(Collection<String> tokens) {
+    return Pattern.compile(
+        tokens.isEmpty()
+            ? "(?!)"
+            : tokens.stream()
                 .sorted(Comparator.comparingInt(String::length).reversed())
                 .map(Pattern::quote)
                 .collect(Collectors.joining("|")));
@@ -75,7 +86,9 @@ public final class ChatEncoder implements AutoCloseable {
   private static ChatEncoder of(
       TextModelConfig model, ChatFiles files, Supplier<ChatFormat> ofDecoder) {
     if (model.stack() != Stack.ENCODER_DECODER) {
-      return of(files.tokenizer(), ofDecoder.get());
+      ChatEncoder encoder = of(files.tokenizer(), ToolFormats.completed(ofDecoder.get(), files));
+      encoder.name = model.base() == null ? encoder.name : model.base().toString();
+      return encoder;
     }
     ChatFormat format = ChatFormats.plain(files);
     try (TextTokenizer words = files.open()) {
@@ -94,7 +107,7 @@ public final class ChatEncoder implements AutoCloseable {
   /** Of a model that reads bytes, in the plain format. */
   public static ChatEncoder ofBytes(Stack stack) {
     return new ChatEncoder(
-        ChatFormat.plain("", MarkedTokenizer.Bytes.END),
+        ToolFormats.withCommon(ChatFormat.plain("", MarkedTokenizer.Bytes.END)),
         new MarkedTokenizer.Bytes(),
         stack == Stack.ENCODER_DECODER ? OptionalInt.of(ByteTokenizer.BEGIN) : OptionalInt.empty());
   }
@@ -141,7 +154,8 @@ public final class ChatEncoder implements AutoCloseable {
   public ChatExample example(List<Message> messages, int contextLength) {
     ChatTokens written = written(messages);
     if (decoderStart.isEmpty()) {
-      return new ChatExample(new int[0], written.ids(), written.targets(), contextLength);
+      return new ChatExample(new int[0], written.ids(), written.targets(), contextLength)
+          .withCalls(written.calls());
     }
     int[] answer = IntStream.concat(decoderStart.stream(), IntStream.of(written.ids())).toArray();
     BitSet all = new BitSet();
@@ -169,7 +183,7 @@ public final class ChatEncoder implements AutoCloseable {
     String decoded = tokenizer.decoded(message.content());
     return lostCharacters(message.content()).findAny().isEmpty()
         ? message
-        : new Message(message.role(), decoded.isBlank() ? "(nothing)" : decoded, message.learned());
+        : Kinds.with(message, "content", decoded.isBlank() ? "(nothing)" : decoded);
   }
 
   /** A conversation for people, as its tokens decode, with the targets in double brackets. */
@@ -185,6 +199,7 @@ public final class ChatEncoder implements AutoCloseable {
 
   /** What the decoder reads. */
   ChatTokens written(List<Message> messages) {
+    requireFormatOfTools(messages);
     return tokens(
         decoderStart.isEmpty()
             ? ChatText.of(format, messages).pieces()
@@ -193,10 +208,33 @@ public final class ChatEncoder implements AutoCloseable {
 
   /** What the model reads before it answers: a decoder's prompt, or an encoder's source. */
   int[] prompt(List<Message> messages, boolean thinks) {
+    requireFormatOfTools(messages);
     return (decoderStart.isEmpty()
             ? tokens(ChatText.prompt(format, messages, thinks).pieces())
             : source(messages))
         .ids();
+  }
+
+  private void requireFormatOfTools(List<Message> messages) {
+    if (Message.useTools(messages) && decoderStart.isPresent()) {
+      throw new IllegalArgumentException("an encoder-decoder calls no tools: take a decoder");
+    } else if (Message.useTools(messages) && format.tools() == null) {
+      throw new IllegalArgumentException(
+          "the job has no format for the tools of %s. Either its template's is not supported: then state model.chat-format: plain or chatml for the common one. Or the job has the defaults of 0.4.0: then upgrade its sites"
+              .formatted(name));
+    }
+  }
+
+  ChatFormat format() {
+    return format;
+  }
+
+  /** Reading them takes a moment, and most talks need none. */
+  synchronized byte[][] spellings() {
+    if (spellings == null) {
+      spellings = tokenizer.spellings();
+    }
+    return spellings;
   }
 
   /** Whether the model writes a space before its answer, which is the format's. */
@@ -241,13 +279,17 @@ public final class ChatEncoder implements AutoCloseable {
   }
 
   private ChatTokens tokens(List<Piece> pieces) {
-    return new ChatTokens(
-        pieces,
-        tokenizer,
-        markup ->
-            marked.computeIfAbsent(
-                markup, any -> special.matcher(markup).replaceAll(MarkedTokenizer.MARK + "$0")),
-        endOfTurn.getValue());
+    return new ChatTokens(pieces, tokenizer, this::marked, endOfTurn.getValue());
+  }
+
+  private String marked(Piece piece) {
+    String mark = MarkedTokenizer.MARK + "$0";
+    return switch (piece.kind()) {
+      case DATA, CALL -> piece.text();
+      case PROMPT, ANSWER -> ofTools.matcher(piece.text()).replaceAll(mark);
+      case MARKUP, CALL_MARKUP, END_OF_ANSWER ->
+          marked.computeIfAbsent(piece.text(), text -> special.matcher(text).replaceAll(mark));
+    };
   }
 
   @Override

@@ -16,6 +16,7 @@ public final class ChatExample {
   private final BitSet targets;
   private final int length;
   private final boolean cut;
+  private final BitSet calls = new BitSet(); // the targets that belong to calls of tools
 
   /** The source is empty but for an encoder-decoder. */
   ChatExample(int[] source, int[] tokens, BitSet targets, int contextLength) {
@@ -35,6 +36,14 @@ public final class ChatExample {
     this.targets = PackedInts.bits(parts.get(2));
     this.length = parts.get(3)[0];
     this.cut = parts.get(3)[1] > 0;
+    if (parts.size() > 4) {
+      calls.or(PackedInts.bits(parts.get(4)));
+    }
+  }
+
+  ChatExample withCalls(BitSet positions) {
+    calls.or(positions);
+    return this;
   }
 
   /** Without its tokens it can only be counted. */
@@ -43,7 +52,8 @@ public final class ChatExample {
         withTokens ? source : new int[0],
         withTokens ? tokens : new int[0],
         PackedInts.runs(targets),
-        new int[] {length, cut ? 1 : 0});
+        new int[] {length, cut ? 1 : 0},
+        PackedInts.runs(calls));
   }
 
   /** A source keeps its last token, which ends it. */
@@ -83,6 +93,7 @@ public final class ChatExample {
       batch.setInput(sequence, i, tokens[i]);
       batch.setTarget(sequence, i, targets.get(i + 1) ? tokens[i + 1] : TokenBatch.NO_TARGET);
     }
+    batch.setCalls(sequence, calls.get(1, Math.max(1, tokens.length)));
     // Nobody knows whether the rest of an answer that is cut off would be right.
     boolean endsInAnswer = cut && tokens.length > contextLength;
     int last = tokens.length - 1;

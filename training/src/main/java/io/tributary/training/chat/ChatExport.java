@@ -1,6 +1,7 @@
 package io.tributary.training.chat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.model.ChatFormat;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.store.Json;
@@ -56,7 +57,13 @@ public final class ChatExport {
   }
 
   private Optional<ChatFormat> stated() {
-    return ChatFormats.ofJob(model).filter(format -> !Optional.of(format).equals(derived()));
+    return ChatFormats.ofJob(model)
+        .filter(format -> derived().filter(own -> equal(format, own)).isEmpty());
+  }
+
+  /** A job of an earlier release has the template's format without its tools. */
+  private static boolean equal(ChatFormat ofJob, ChatFormat ofTemplate) {
+    return ofJob.equals(ofTemplate) || ofJob.equals(Kinds.with(ofTemplate, "tools", null));
   }
 
   private Optional<ChatFormat> derived() {

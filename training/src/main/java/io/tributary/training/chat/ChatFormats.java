@@ -77,7 +77,7 @@ public final class ChatFormats {
           "model.chat-format has no special token of %s after an answer, so no answer would end: put one, such as %s, into assistant.after, or take chat-format: plain"
               .formatted(job.from(), files.tokens().getOrDefault("eos_token", "its end token")));
     }
-    return format;
+    return ToolFormats.areInTemplate(files) ? ToolFormats.withCommon(format) : format;
   }
 
   static Optional<ChatFormat> ofTemplate(ChatFiles files) {
@@ -86,7 +86,19 @@ public final class ChatFormats {
     if (format.isPresent() && endOfTurn(format.get(), files.tokenizer().added()).isEmpty()) {
       throw new TemplateException("it ends an answer with no special token");
     }
-    return format;
+    return format.map(found -> ToolFormats.areInTemplate(files) ? withTools(found, files) : found);
+  }
+
+  /** A special token has no text, so a call that begins with one could not be parsed. */
+  private static ChatFormat withTools(ChatFormat format, ChatFiles files) {
+    ChatFormat whole = ToolDerivation.added(format, files.template().orElseThrow(), files.tokens());
+    if (whole.tools() == null) {
+      return format;
+    }
+    try (TextTokenizer words = files.open()) {
+      String marks = whole.tools().calls().before() + whole.tools().calls().after();
+      return words.text(words.encode(marks)).strip().equals(marks.strip()) ? whole : format;
+    }
   }
 
   /** The format that a site trains with. It runs no template. */
@@ -107,6 +119,23 @@ public final class ChatFormats {
     } catch (TemplateException e) {
       throw UserErrorException.usage(unusable(e), e);
     }
+  }
+
+  /**
+   * Returns a model whose format names the common one for tools, if that is what it has learned.
+   * Its exports then carry a template with tools.
+   */
+  public static TransformerConfig namingTools(TransformerConfig model) {
+    ChatFiles files = ChatFiles.of(model.base());
+    ChatFormat format = ofJob(model).orElseGet(() -> plain(files));
+    return ToolFormats.areInTemplate(files)
+            || (ofJob(model).isEmpty() && files.template().isPresent())
+            || endOfTurn(format, files.tokenizer().added()).isEmpty()
+        ? model
+        : model
+            .edit()
+            .base(Kinds.with(model.base(), "chat-format", ToolFormats.withCommon(format)))
+            .build();
   }
 
   static Optional<ChatFormat> ofJob(TextModelConfig model) {

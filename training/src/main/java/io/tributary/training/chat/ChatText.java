@@ -3,10 +3,12 @@ package io.tributary.training.chat;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.model.ChatFormat;
+import io.tributary.common.model.ChatFormat.Joints;
 import io.tributary.common.model.ChatFormat.Order;
 import io.tributary.common.model.ChatFormat.Thinking;
 import io.tributary.common.model.ChatFormat.Turn;
 import io.tributary.training.chat.Message.Role;
+import io.tributary.training.jinja.PythonJson;
 import io.tributary.training.jinja.PythonStrings;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +26,11 @@ public final class ChatText {
   enum Kind {
     MARKUP,
     PROMPT,
+    /** A tool's definition or result, in which not even the marks of a call count. */
+    DATA,
     ANSWER,
+    CALL_MARKUP,
+    CALL,
     END_OF_ANSWER
   }
 
@@ -43,18 +49,76 @@ public final class ChatText {
             });
     this.format = format;
     add(Kind.MARKUP, format.begin());
-    boolean afterSystem = messages.get(0).role() != Role.SYSTEM && format.defaultSystem() != null;
-    if (afterSystem) {
+    boolean hasSystem = messages.get(0).role() == Role.SYSTEM;
+    boolean hasTools = !Message.toolsOf(messages).isEmpty();
+    boolean opened = false; // whether the user's turn has begun already
+    if (hasTools) {
+      addTools(messages.get(0));
+      opened = format.tools().inUser();
+    } else if (!hasSystem && format.defaultSystem() != null) {
       add(Kind.MARKUP, format.system().before() + format.defaultSystem() + format.system().after());
+      opened = format.systemInUser();
     }
     int lastPrompt = messages.stream().map(Message::role).toList().lastIndexOf(Role.USER);
-    for (int i = 0; i < messages.size(); i++) {
+    for (int i = hasTools && hasSystem ? 1 : 0; i < messages.size(); i++) {
       Message message = messages.get(i);
-      Turn turn = turn(format, message.role());
-      add(Kind.MARKUP, afterSystem && format.systemInUser() ? "" : turn.before());
-      addContent(message, i > lastPrompt, i == messages.size() - 1);
-      add(message.learned() ? Kind.END_OF_ANSWER : Kind.MARKUP, turn.after());
-      afterSystem = message.role() == Role.SYSTEM;
+      if (message.role() == Role.TOOL) {
+        addResult(messages, i);
+      } else {
+        Turn turn = turn(format, message.role());
+        add(Kind.MARKUP, opened ? "" : turn.before());
+        addContent(message, i > lastPrompt, i == messages.size() - 1);
+        addCalls(message);
+        add(message.learned() ? Kind.END_OF_ANSWER : Kind.MARKUP, turn.after());
+      }
+      opened = message.role() == Role.SYSTEM && format.systemInUser();
+    }
+  }
+
+  private void addTools(Message first) {
+    Joints list = format.tools().list();
+    if (first.role() == Role.SYSTEM) {
+      add(Kind.MARKUP, ToolFormats.beforeSystem(format));
+      addContent(first, false, false);
+      add(Kind.MARKUP, list.before());
+    } else {
+      add(Kind.MARKUP, ToolFormats.withoutSystem(format));
+    }
+    for (int i = 0; i < first.tools().size(); i++) {
+      add(Kind.MARKUP, i == 0 ? "" : list.between());
+      add(Kind.DATA, ToolFormats.spelled(first.tools().get(i), format.tools().notation()));
+    }
+    add(Kind.MARKUP, list.after());
+  }
+
+  private void addCalls(Message answer) {
+    if (answer.calls().isEmpty()) {
+      return;
+    }
+    Joints joints = format.tools().calls();
+    Kind markup = answer.learned() ? Kind.CALL_MARKUP : Kind.MARKUP;
+    String text = content(format.assistant(), answer);
+    boolean thought = format.reasoning() && text.contains(THINK_END);
+    boolean speaks =
+        !(thought ? PythonStrings.lstrip(afterLast(text, THINK_END), "\n") : text).isEmpty();
+    add(markup, (speaks ? format.tools().afterText() : "") + joints.before());
+    for (int i = 0; i < answer.calls().size(); i++) {
+      add(markup, i == 0 ? "" : joints.between());
+      add(
+          answer.learned() ? Kind.CALL : Kind.DATA,
+          ToolFormats.spelled(answer.calls().get(i), format.tools().argumentsKey()));
+    }
+    add(markup, joints.after());
+  }
+
+  private void addResult(List<Message> messages, int at) {
+    Joints joints = format.tools().results();
+    String result = messages.get(at).content();
+    boolean follows = at > 0 && messages.get(at - 1).role() == Role.TOOL;
+    add(Kind.MARKUP, follows ? joints.between() : joints.before());
+    add(Kind.DATA, format.tools().quotesResults() ? PythonJson.string(result) : result);
+    if (at + 1 == messages.size() || messages.get(at + 1).role() != Role.TOOL) {
+      add(Kind.MARKUP, joints.after());
     }
   }
 
@@ -198,7 +262,7 @@ public final class ChatText {
   static Turn turn(ChatFormat format, Role role) {
     return switch (role) {
       case SYSTEM -> format.system();
-      case USER -> format.user();
+      case USER, TOOL -> format.user();
       case ASSISTANT -> format.assistant();
     };
   }
@@ -208,9 +272,18 @@ public final class ChatText {
     if (messages.stream().noneMatch(message -> message.role() == Role.USER)) {
       return Optional.of("there is no message of the user");
     }
+    Optional<String> toTools =
+        Message.useTools(messages) ? objectionToTools(format, messages) : Optional.empty();
+    if (toTools.isPresent()) {
+      return toTools;
+    }
     int turns = 0;
     for (int i = 0; i < messages.size(); i++) {
       Message message = messages.get(i);
+      if (message.role() == Role.TOOL) {
+        turns |= 1; // the assistant is next, however many results there are
+        continue;
+      }
       if (message.role() != Role.SYSTEM) {
         if (format.order() == Order.ALTERNATING
             && (message.role() == Role.USER) != (turns++ % 2 == 0)) {
@@ -225,7 +298,7 @@ public final class ChatText {
       }
       for (String reserved : turn(format, message.role()).reserved()) {
         if (reserved.isEmpty()
-            ? trimmed(message).isEmpty()
+            ? trimmed(message).isEmpty() && message.calls().isEmpty()
             : message.content().contains(reserved)) {
           return Optional.of(
               "the model's chat format takes no %s message %s"
@@ -233,6 +306,27 @@ public final class ChatText {
                       message.role(),
                       reserved.isEmpty() ? "that is blank" : "with " + OneLine.of(reserved)));
         }
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static Optional<String> objectionToTools(ChatFormat format, List<Message> messages) {
+    if (format.tools() == null) {
+      return Optional.of("the model's chat format has no tools");
+    }
+    int first = messages.get(0).role() == Role.SYSTEM ? 1 : 0;
+    if (format.tools().inUser() && messages.get(first).role() != Role.USER) {
+      return Optional.of(
+          "the model's chat format puts the tools into the first message, which must be the user's");
+    }
+    for (Message message : messages) {
+      if (message.calls().size() > 1 && format.tools().calls().between() == null) {
+        return Optional.of("the model's chat format has one call in a turn: make a turn of each");
+      } else if (!message.calls().isEmpty()
+          && !content(format.assistant(), message).isEmpty()
+          && format.tools().afterText() == null) {
+        return Optional.of("the model's chat format has no text beside a call: remove that text");
       }
     }
     return Optional.empty();

@@ -6,7 +6,7 @@ import io.tributary.training.tokens.HuggingFaceTextTokenizer;
 import io.tributary.training.tokens.LocatedToken;
 import java.util.BitSet;
 import java.util.List;
-import java.util.function.UnaryOperator;
+import java.util.function.Function;
 
 /**
  * The tokens of a written conversation, and which are targets: each answer's, up to the end of its
@@ -16,24 +16,27 @@ final class ChatTokens {
   private final String marked;
   private final List<LocatedToken> tokens;
   private final BitSet targets = new BitSet();
+  private final BitSet calls = new BitSet();
 
-  /**
-   * Tokenizes pieces as one text; {@code mark} marks the special tokens of what the format wrote.
-   */
+  /** Tokenizes pieces as one text; {@code mark} marks the special tokens that count in a piece. */
   ChatTokens(
-      List<Piece> pieces, MarkedTokenizer tokenizer, UnaryOperator<String> mark, String endOfTurn) {
+      List<Piece> pieces,
+      MarkedTokenizer tokenizer,
+      Function<Piece, String> mark,
+      String endOfTurn) {
     StringBuilder all = new StringBuilder();
     BitSet learned = new BitSet();
+    BitSet called = new BitSet();
 
     for (Piece piece : pieces) {
       if (piece.text().contains(MarkedTokenizer.MARK)) {
         throw new IllegalArgumentException("a message holds the noncharacter U+FDD0");
       }
-      String text =
-          piece.kind() == Kind.PROMPT || piece.kind() == Kind.ANSWER
-              ? piece.text()
-              : mark.apply(piece.text());
-      if (piece.kind() == Kind.ANSWER) {
+      String text = mark.apply(piece);
+      if (piece.kind() == Kind.CALL || piece.kind() == Kind.CALL_MARKUP) {
+        called.set(all.length(), all.length() + text.length());
+        learned.or(called);
+      } else if (piece.kind() == Kind.ANSWER) {
         boolean afterSpace =
             !all.isEmpty() && all.charAt(all.length() - 1) == ' '; // no prompt ends with it
         learned.set(afterSpace ? all.length() - 1 : all.length(), all.length() + text.length());
@@ -51,6 +54,9 @@ final class ChatTokens {
     tokens = tokenizer.encode(marked);
     for (int i = 0; i < tokens.size(); i++) {
       targets.set(i, !learned.get(tokens.get(i).start(), tokens.get(i).end()).isEmpty());
+      calls.set(
+          i,
+          !called.isEmpty() && !called.get(tokens.get(i).start(), tokens.get(i).end()).isEmpty());
     }
   }
 
@@ -60,6 +66,11 @@ final class ChatTokens {
 
   BitSet targets() {
     return targets;
+  }
+
+  /** The targets that belong to calls of tools. */
+  BitSet calls() {
+    return calls;
   }
 
   /** The text of the first tokens, with the targets in double brackets. */

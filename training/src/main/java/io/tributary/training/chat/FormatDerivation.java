@@ -185,7 +185,7 @@ final class FormatDerivation {
             .filter(this::agrees)
             .findFirst()
             .orElse(format);
-    for (Role role : Role.values()) {
+    for (Role role : Role.SPEAKERS) {
       Turn turn = ChatText.turn(format, role);
       if (turn != null) {
         format = Kinds.with(format, role.toString(), Kinds.with(turn, "reserved", reserved(role)));

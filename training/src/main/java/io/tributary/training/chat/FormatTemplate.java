@@ -2,8 +2,10 @@ package io.tributary.training.chat;
 
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.tributary.common.model.ChatFormat;
+import io.tributary.common.model.ChatFormat.Tools;
 import io.tributary.common.model.ChatFormat.Turn;
 import io.tributary.training.chat.Message.Role;
+import java.util.Objects;
 
 /** Writes a chat format as a Jinja template, for other programs. */
 final class FormatTemplate {
@@ -65,17 +67,27 @@ final class FormatTemplate {
   private static String of(ChatFormat stated, boolean thinks) {
     ChatFormat format = ChatText.inMode(stated, thinks);
     StringBuilder out = new StringBuilder(printed(format.begin()));
-    if (format.defaultSystem() != null) {
+    String withoutTools =
+        format.defaultSystem() == null
+            ? ""
+            : when(
+                "messages[0].role != \"system\"",
+                printed(
+                    format.system().before() + format.defaultSystem() + format.system().after()));
+    boolean hasTools = format.tools() != null;
+    out.append(
+        hasTools ? when("tools", tools(format)) + when("not tools", withoutTools) : withoutTools);
+    out.append(format.reasoning() ? LAST_PROMPT : "").append("{%- for message in messages %}\n");
+    for (Role role : Role.SPEAKERS) {
       out.append(
           when(
-              "messages[0].role != \"system\"",
-              printed(
-                  format.system().before() + format.defaultSystem() + format.system().after())));
+              "message.role == \""
+                  + role
+                  + "\""
+                  + (hasTools && role == Role.SYSTEM ? " and not (tools and loop.first)" : ""),
+              message(format, role)));
     }
-    out.append(format.reasoning() ? LAST_PROMPT : "").append("{%- for message in messages %}\n");
-    for (Role role : Role.values()) {
-      out.append(when("message.role == \"" + role + "\"", message(format, role)));
-    }
+    out.append(hasTools ? when("message.role == \"tool\"", result(format.tools())) : "");
     return out.append("{%- endfor %}\n")
         .append(when("add_generation_prompt", printed(ChatText.beforeAnswer(stated, thinks))))
         .append(when("not add_generation_prompt", printed(format.end())))
@@ -92,7 +104,18 @@ final class FormatTemplate {
       before =
           when(format.defaultSystem() == null ? "loop.index0 != 1" : "loop.index0 > 1", before);
     }
-    return "{%- set content = message.content"
+    if (role == Role.USER && format.tools() != null) {
+      String first = "loop.index0 == (1 if messages[0].role == \"system\" else 0)";
+      before =
+          when("not tools", before)
+              + when(
+                  "tools" + (format.tools().inUser() ? " and not " + first : ""),
+                  printed(turn.before()));
+    }
+    boolean calls = role == Role.ASSISTANT && format.tools() != null;
+    return (calls
+            ? "{%- set content = (message.content or \"\")"
+            : "{%- set content = message.content")
         + (turn.trim() ? " | trim" : "")
         + " %}\n"
         + stripped(turn)
@@ -100,7 +123,66 @@ final class FormatTemplate {
         + (role == Role.ASSISTANT && format.reasoning() ? REASONING : "")
         + before
         + "{{- content }}\n"
+        + (calls ? when("message.tool_calls", calls(format.tools(), format.reasoning())) : "")
         + printed(turn.after());
+  }
+
+  private static String tools(ChatFormat format) {
+    Tools tools = format.tools();
+    String notation =
+        switch (tools.notation()) {
+          case JSON -> "tojson";
+          case COMPACT -> "tojson(separators=[\",\", \":\"])";
+          case INDENTED -> "tojson(indent=4)";
+          case PYTHON -> "string";
+        };
+    return when(
+            "messages[0].role == \"system\"",
+            format.system() == null
+                ? message(format, Role.SYSTEM)
+                : printed(ToolFormats.beforeSystem(format))
+                    + "{%- set content = messages[0].content"
+                    + (format.system().trim() ? " | trim" : "")
+                    + " %}\n"
+                    + stripped(format.system())
+                    + "{{- content }}\n"
+                    + printed(tools.list().before()))
+        + when("messages[0].role != \"system\"", printed(ToolFormats.withoutSystem(format)))
+        + "{%- for tool in tools %}\n"
+        + when("not loop.first", printed(tools.list().between()))
+        + "{{- tool | "
+        + notation
+        + " }}\n{%- endfor %}\n"
+        + printed(tools.list().after());
+  }
+
+  private static String calls(Tools tools, boolean reasoning) {
+    return when(
+            reasoning
+                ? "(content.split('</think>')[-1].lstrip('\\n') if '</think>' in content else content)"
+                : "content",
+            printed(Objects.requireNonNullElse(tools.afterText(), "")))
+        + printed(tools.calls().before())
+        + "{%- for call in message.tool_calls %}\n"
+        + when("not loop.first", printed(Objects.requireNonNullElse(tools.calls().between(), "")))
+        + "{%- set function = call.function if call.function is defined else call %}\n"
+        + printed("{\"name\": \"")
+        + "{{- function.name }}\n"
+        + printed("\", \"" + tools.argumentsKey() + "\": ")
+        + "{{- function.arguments if function.arguments is string else function.arguments | tojson }}\n"
+        + printed("}")
+        + "{%- endfor %}\n"
+        + printed(tools.calls().after());
+  }
+
+  private static String result(Tools tools) {
+    String follows = "(not loop.first and messages[loop.index0 - 1].role == \"tool\")";
+    return when(follows, printed(tools.results().between()))
+        + when("not " + follows, printed(tools.results().before()))
+        + (tools.quotesResults() ? "{{- message.content | tojson }}\n" : "{{- message.content }}\n")
+        + when(
+            "loop.last or messages[loop.index0 + 1].role != \"tool\"",
+            printed(tools.results().after()));
   }
 
   private static String stripped(Turn turn) {

@@ -6,6 +6,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
 
 /**
  * A tokenizer that takes a special token only behind a mark. So a conversation is tokenized whole,
@@ -18,7 +20,18 @@ interface MarkedTokenizer extends AutoCloseable {
   /** The tokens that need the mark, by id. */
   Map<Integer, String> special();
 
+  /**
+   * Those of them that only tools need. They still count in a message's text, where users have
+   * always written calls, but not in a result.
+   */
+  default Set<String> ofTools() {
+    return Set.of();
+  }
+
   List<LocatedToken> encode(String marked);
+
+  /** Returns the bytes of each token; none for one that the text of an answer leaves out. */
+  byte[][] spellings();
 
   /** Returns what the tokens of a message decode to. */
   default String decoded(String text) {
@@ -35,6 +48,11 @@ interface MarkedTokenizer extends AutoCloseable {
     @Override
     public Map<Integer, String> special() {
       return Map.of(ByteTokenizer.END, END);
+    }
+
+    @Override
+    public byte[][] spellings() {
+      return IntStream.range(0, 256).mapToObj(id -> new byte[] {(byte) id}).toArray(byte[][]::new);
     }
 
     @Override

@@ -14,9 +14,11 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -25,12 +27,16 @@ import java.util.stream.Stream;
 final class RenamedTokenizer implements MarkedTokenizer {
   private final HuggingFaceTextTokenizer tokenizer;
   private final Map<Integer, String> special = new HashMap<>();
+  private final Set<String> ofTools = new HashSet<>();
+  private final TokenizerFile file;
 
   /** The library numbers added tokens by itself: from its ids to the file's. */
   private final Map<Integer, Integer> ids = new HashMap<>();
 
   /** An added token that the format writes around messages is special, whatever the file says. */
   RenamedTokenizer(TokenizerFile file, ChatFormat format) {
+    this.file = file;
+    String toolMarkup = ToolFormats.markup(format);
     String markup =
         Stream.of(format.system(), format.user(), format.assistant())
             .filter(Objects::nonNull)
@@ -41,7 +47,12 @@ final class RenamedTokenizer implements MarkedTokenizer {
       json.putNull("post_processor"); // it would trim the offsets
       for (JsonNode token : json.path("added_tokens")) {
         String text = token.path("content").asText();
-        if (token.path("special").asBoolean() || (!text.isBlank() && markup.contains(text))) {
+        boolean always =
+            token.path("special").asBoolean() || (!text.isBlank() && markup.contains(text));
+        if (!always && !text.isBlank() && toolMarkup.contains(text)) {
+          ofTools.add(text);
+        }
+        if (always || ofTools.contains(text)) {
           int id = token.path("id").asInt();
           special.put(id, text);
           ((ObjectNode) token).put("content", MARK + text);
@@ -75,6 +86,16 @@ final class RenamedTokenizer implements MarkedTokenizer {
   @Override
   public Map<Integer, String> special() {
     return special;
+  }
+
+  @Override
+  public Set<String> ofTools() {
+    return ofTools;
+  }
+
+  @Override
+  public byte[][] spellings() {
+    return TokenBytes.of(file);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.tributary.training.chat;
 
+import io.tributary.common.store.Json;
 import io.tributary.training.chat.Message.Role;
 import io.tributary.training.jinja.Template;
 import io.tributary.training.jinja.TemplateException;
@@ -96,11 +97,12 @@ final class TemplateProbes {
   private String render(List<Message> messages, Map<String, Boolean> options) {
     Map<String, Object> all = new HashMap<>(variables);
     all.putAll(options);
-    all.put(
-        "messages",
-        messages.stream()
-            .map(message -> Map.of("role", message.role().toString(), "content", message.content()))
-            .toList());
+    all.put("messages", messages.stream().map(TemplateProbes::fields).toList());
+    if (!Message.toolsOf(messages).isEmpty()) {
+      all.put(
+          "tools",
+          Message.toolsOf(messages).stream().map(tool -> value(tool.definition())).toList());
+    }
     return template.render(
         all,
         (text, part) -> {
@@ -116,6 +118,24 @@ final class TemplateProbes {
                             .add(part));
           }
         });
+  }
+
+  private static Map<String, Object> fields(Message message) {
+    Map<String, Object> fields =
+        new HashMap<>(Map.of("role", message.role().toString(), "content", message.content()));
+    if (!message.calls().isEmpty()) {
+      fields.put(
+          "tool_calls",
+          message.calls().stream()
+              .map(call -> Map.of("name", call.name(), "arguments", value(call.arguments())))
+              .map(function -> Map.of("type", "function", "function", function))
+              .toList());
+    }
+    return fields;
+  }
+
+  private static Object value(String json) {
+    return Json.MAPPER.convertValue(ToolCall.parsed(json), Object.class);
   }
 
   /** What the template writes before, between and after the messages. */

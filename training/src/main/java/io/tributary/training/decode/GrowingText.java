@@ -71,6 +71,15 @@ final class GrowingText {
     }
   }
 
+  boolean allows(int token) {
+    return reader.allows(token);
+  }
+
+  /** Ends a text that no token may continue. */
+  void cutOff() {
+    ending = Ending.LENGTH;
+  }
+
   private void put(byte[] more) {
     if (length + more.length > bytes.length) {
       bytes = Arrays.copyOf(bytes, Math.max(2 * bytes.length, length + more.length));

@@ -51,8 +51,12 @@ final class Sampling {
       if (text.ending().isPresent()) {
         return DecodingEngine.IDLE;
       }
-      int token = sampler.draw(logits, index * engine.vocabularySize());
-      text.append(token);
+      int token = sampler.draw(logits, index * engine.vocabularySize(), text::allows);
+      if (token == TokenText.NO_TOKEN) {
+        text.cutOff();
+      } else {
+        text.append(token);
+      }
       String piece = text.settled(characters, told);
       told = text.settledBytes();
       if (!piece.isEmpty()) {

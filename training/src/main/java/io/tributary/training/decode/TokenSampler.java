@@ -3,6 +3,7 @@ package io.tributary.training.decode;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.training.decode.TokenChoice.SamplingSettings;
 import java.util.Arrays;
+import java.util.function.IntPredicate;
 
 /** Draws one sequence's tokens from logits. Ties go to the lower token. */
 public final class TokenSampler {
@@ -31,15 +32,33 @@ public final class TokenSampler {
    * @param logits values of all tokens from index {@code from}
    */
   int draw(float[] logits, int from) {
-    int token;
-    if (settings.temperature() == 0) {
-      seen.penalise(logits, from, row);
-      token = likeliest(row);
-    } else {
-      token = drawFrom(probabilities(logits, from));
+    return draw(logits, from, token -> true);
+  }
+
+  /**
+   * The same among the allowed tokens; {@link TokenText#NO_TOKEN} if there is none. Asking about
+   * all of them is slow, so it first draws as usual, and mostly that token is allowed.
+   */
+  int draw(float[] logits, int from, IntPredicate allowed) {
+    seen.penalise(logits, from, row);
+    int token = drawFromRow();
+    if (!allowed.test(token)) {
+      boolean any = false;
+      for (int other = 0; other < row.length; other++) {
+        row[other] = allowed.test(other) ? row[other] : Float.NEGATIVE_INFINITY;
+        any |= row[other] > Float.NEGATIVE_INFINITY;
+      }
+      if (!any) {
+        return TokenText.NO_TOKEN;
+      }
+      token = drawFromRow();
     }
     seen.add(token);
     return token;
+  }
+
+  private int drawFromRow() {
+    return settings.temperature() == 0 ? likeliest(row) : drawFrom(probabilitiesOfRow());
   }
 
   private int drawFrom(double[] probabilities) {
@@ -60,6 +79,10 @@ public final class TokenSampler {
   /** The distribution that is drawn from. */
   double[] probabilities(float[] logits, int from) {
     seen.penalise(logits, from, row);
+    return probabilitiesOfRow();
+  }
+
+  private double[] probabilitiesOfRow() {
     double[] probabilities = new double[row.length];
     if (settings.temperature() == 0) {
       probabilities[likeliest(row)] = 1;

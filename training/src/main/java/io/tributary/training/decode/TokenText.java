@@ -37,6 +37,11 @@ public interface TokenText {
     /** Bytes that a token adds: none for a special one, or while a character lacks others. */
     byte[] next(int token);
 
+    /** Whether a token may come next. Sampling draws no other; beam search does not ask. */
+    default boolean allows(int token) {
+      return true;
+    }
+
     /** A reader that goes on from here by itself. */
     Reader copy();
   }

@@ -6,6 +6,7 @@ import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.tags.TagSet;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Objects;
 import java.util.function.IntUnaryOperator;
 
@@ -35,6 +36,7 @@ public final class TokenBatch {
   private final byte[] types;
   private final boolean[] continued;
   private final int[] answersEnd; // by sequence
+  private final BitSet[] calls; // by sequence
   private TagSet tags;
   private ClassWeights classWeights = ClassWeights.NONE;
   private final float[][] values; // by sequence
@@ -71,6 +73,7 @@ public final class TokenBatch {
     this.documents = new Document[sequences];
     this.continued = new boolean[sequences];
     this.answersEnd = new int[sequences];
+    this.calls = new BitSet[sequences];
     clear();
   }
 
@@ -117,6 +120,7 @@ public final class TokenBatch {
     holdsLogitGradients = false;
     Arrays.fill(continued, false);
     Arrays.fill(answersEnd, 0);
+    Arrays.fill(calls, null);
   }
 
   /**
@@ -165,6 +169,7 @@ public final class TokenBatch {
     images[sequence] = one.images[0];
     documents[sequence] = one.documents[0];
     answersEnd[sequence] = one.answersEnd[0];
+    calls[sequence] = one.calls[0];
     setTagged(sequence, one.tags, one.continued[0]);
   }
 
@@ -260,6 +265,16 @@ public final class TokenBatch {
   /** The position before which a sequence has its whole answers; 0 unless it is a conversation. */
   public int answersEnd(int sequence) {
     return answersEnd[sequence];
+  }
+
+  /** Says at which positions of a conversation the target belongs to a call of a tool. */
+  public void setCalls(int sequence, BitSet positions) {
+    calls[sequence] = positions;
+  }
+
+  /** Whether the answer between these positions calls a tool. */
+  public boolean callsTool(int sequence, int from, int to) {
+    return calls[sequence] != null && !calls[sequence].get(from, to).isEmpty();
   }
 
   /** Sets a classifier's answer, or {@link #NO_TARGET}. */

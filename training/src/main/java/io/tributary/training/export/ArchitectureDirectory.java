@@ -1,5 +1,6 @@
 package io.tributary.training.export;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.base.TextWindows;
 import io.tributary.common.model.TransformerConfig;
@@ -41,7 +42,7 @@ final class ArchitectureDirectory {
     ChatExport.restate(config, plan.thinks(), files);
     ImageProcessor.restate(config.base().vision(), files);
     ObjectNode padding = Json.MAPPER.createObjectNode();
-    files.remove("config.json");
+    JsonNode source = Json.MAPPER.readTree(files.remove("config.json"));
     if (!config.head().languageModel()) {
       files.remove("generation_config.json");
       if (config.causal()) {
@@ -55,6 +56,9 @@ final class ArchitectureDirectory {
                 plan.classes(),
                 padding.isEmpty() ? null : padding.get("pad_token_id").asInt())
             .write(config, weights, directory);
+    if (plan.type() == WeightType.F16 && !plan.asAdapter()) {
+      change(directory.resolve("config.json"), model -> plan.nameArithmetic(source, model));
+    }
     if (TextWindows.suit(config)) {
       change(
           directory.resolve(plan.asAdapter() ? "base_config.json" : "config.json"),
@@ -66,7 +70,7 @@ final class ArchitectureDirectory {
     if (plan.asAdapter()) {
       TunedDirectory.keepOnlyForAdapter(files);
       if (VisionRules.of(config).isEmpty()) {
-        TunedDirectory.nameTokenizer(tokenizer, files);
+        TunedDirectory.nameTokenizer(config, tokenizer, files);
       }
     }
     try (Stream<Path> written = Files.list(directory)) {

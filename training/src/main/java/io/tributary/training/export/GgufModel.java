@@ -61,7 +61,7 @@ final class GgufModel implements Plan {
       case GEMMA3_TEXT -> "gemma3";
       case MISTRAL -> LLAMA;
       case SMOLLM3 -> "smollm3";
-      case GRANITE -> "granite";
+      case GRANITE, GRANITEMOEHYBRID -> "granite";
     };
   }
 

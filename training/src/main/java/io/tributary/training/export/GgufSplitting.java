@@ -58,6 +58,8 @@ final class GgufSplitting {
         Stream.of("model", "normalizer", "pre_tokenizer")
             .flatMap(key -> steps(tokenizer.path(key)))
             .collect(Collectors.joining(", "));
+    // Our patterns match every character, so removing all else leaves the same pieces.
+    rules = rules.replace("Split invert Removed ", "Split Isolated ");
     if (rules.equals("BPE, ByteLevel") && tokenizer.path("model").path("merges").isEmpty()) {
       return "gpt-2"; // without merges, no split matters
     }

@@ -49,6 +49,18 @@ final class GgufTensors {
 
   private GgufTensors() {}
 
+  private static void splitFused(Map<String, ExportTensor> tensors, String layer) {
+    ExportTensor both = tensors.get(layer + LlamaTensors.FUSED_INPUT);
+    if (both != null) {
+      List<Integer> half = List.of(both.rows() / 2, both.columns());
+      tensors.put(layer + "mlp.gate_proj.weight", new ExportTensor("gate", half, both.source()));
+      tensors.put(
+          layer + "mlp.up_proj.weight",
+          new ExportTensor("up", half, (row, into) -> both.source().read(half.get(0) + row, into)));
+      tensors.put(layer + "mlp.down_proj.weight", tensors.get(layer + LlamaTensors.FUSED_OUTPUT));
+    }
+  }
+
   /** Lists them: the embedding first, and last the output unless it is tied. */
   static List<ExportTensor> of(
       TransformerConfig config, List<ExportTensor> huggingFace, boolean turnsNeighbours) {
@@ -64,6 +76,7 @@ final class GgufTensors {
       tensors.add(rotaryFactors(config));
     }
     for (int layer = 0; layer < config.layers(); layer++) {
+      splitFused(theirs, LlamaTensors.layer(layer));
       for (Map.Entry<String, String> module : gemma ? OF_GEMMA_BLOCK : OF_BLOCK) {
         for (String part : List.of(".weight", ".bias")) {
           ExportTensor tensor = theirs.get(LlamaTensors.layer(layer) + module.getKey() + part);

@@ -263,7 +263,10 @@ record ModelCard(
     }
     String loader =
         switch (task(architecture)) {
-          case "text-generation" -> "AutoModelForCausalLM";
+          case "text-generation" ->
+              architecture.matches("\\w+ForConditionalGeneration")
+                  ? architecture
+                  : "AutoModelForCausalLM";
           case "fill-mask" -> "AutoModelForMaskedLM";
           case "token-classification" -> "AutoModelForTokenClassification";
           case "image-classification" -> "AutoModelForImageClassification";

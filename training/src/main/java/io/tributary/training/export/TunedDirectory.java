@@ -1,6 +1,8 @@
 package io.tributary.training.export;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
 import io.tributary.common.base.TextWindows;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
@@ -19,6 +21,7 @@ import io.tributary.training.export.internal.tensors.PooledExports;
 import io.tributary.training.export.internal.tensors.PoolingLayer;
 import io.tributary.training.export.internal.tensors.SafetensorsOutput;
 import io.tributary.training.export.internal.tensors.SmallFiles;
+import io.tributary.training.pretrained.ChatFiles;
 import io.tributary.training.pretrained.Checkpoint;
 import io.tributary.training.pretrained.ClassNames;
 import io.tributary.training.pretrained.internal.families.LlamaRelative;
@@ -50,6 +53,7 @@ record TunedDirectory(
     implements ModelExport.Plan {
   private static final String CONFIG = "config.json";
   private static final String TOKENIZER_CONFIG = "tokenizer_config.json";
+  private static final String AS_IT_IS = "PreTrainedTokenizerFast";
   private static final List<String> LABEL_KEYS =
       List.of("id2label", "label2id", "num_labels", "_num_labels", "problem_type");
 
@@ -161,16 +165,14 @@ record TunedDirectory(
                   .map(own -> own.architecture(config.head()))
                   .orElse(base.family().architecture(config.head())));
     }
-    // Loaded as the source's bfloat16, much of a small change would be rounded away.
-    String numbers = type == WeightType.F32 ? "float32" : "float16";
-    model.put("dtype", numbers).put("torch_dtype", numbers);
+    nameArithmetic(model, model);
     model.remove("auto_map");
     PooledExports.unmark(model);
     pooling(base).ifPresent(layer -> layer.describe(model));
     if (asAdapter && VisionRules.of(config).isEmpty()) {
       String usual =
           relative.map(LlamaRelative::tokenizerClass).orElse(base.family().tokenizerClass());
-      nameTokenizer(model.path("tokenizer_class").asText(usual), files);
+      nameTokenizer(config, model.path("tokenizer_class").asText(usual), files);
     }
     if (config.head().languageModel()) {
       if (!tensors.headless()) {
@@ -193,6 +195,20 @@ record TunedDirectory(
         asAdapter ? "base_config.json" : CONFIG,
         model.toPrettyString().getBytes(StandardCharsets.UTF_8));
     return files;
+  }
+
+  /**
+   * Says in which numbers transformers computes. In the source's bfloat16, much of a small change
+   * would be rounded away. And float16 overflows in some models that were not made for it.
+   */
+  void nameArithmetic(JsonNode source, ObjectNode model) {
+    String own = source.path("dtype").asText(source.path("torch_dtype").asText());
+    String numbers = type == WeightType.F16 && own.equals("float16") ? own : "float32";
+    model.put("dtype", numbers).put("torch_dtype", numbers);
+    model
+        .valueStream()
+        .filter(part -> part.has("dtype"))
+        .forEach(part -> ((ObjectNode) part).put("dtype", numbers));
   }
 
   /** Adds what Tributary needs to give the same answers with the export. */
@@ -284,11 +300,27 @@ record TunedDirectory(
   }
 
   /** An adapter has no config.json, from which the class and its special tokens would follow. */
-  static void nameTokenizer(String usual, Map<String, byte[]> files) throws IOException {
+  static void nameTokenizer(TransformerConfig config, String usual, Map<String, byte[]> files)
+      throws IOException {
     ObjectNode settings = keys(files, TOKENIZER_CONFIG);
-    if (!settings.hasNonNull("tokenizer_class")) {
+    String stated = settings.path("tokenizer_class").asText(usual);
+    if (config.causal() && !family(stated).equals(family(usual))) {
+      // A publisher may name a class that splits otherwise. This one reads tokenizer.json as it is.
+      settings.put("tokenizer_class", AS_IT_IS);
+      ChatFiles.of(config.base())
+          .tokens()
+          .forEach((role, token) -> settings.putIfAbsent(role, TextNode.valueOf(token)));
+      settings.putIfAbsent(
+          "model_input_names", settings.arrayNode().add("input_ids").add("attention_mask"));
+    } else if (settings.hasNonNull("tokenizer_class")) {
+      return;
+    } else {
       settings.put("tokenizer_class", usual);
-      files.put(TOKENIZER_CONFIG, settings.toPrettyString().getBytes(StandardCharsets.UTF_8));
     }
+    files.put(TOKENIZER_CONFIG, settings.toPrettyString().getBytes(StandardCharsets.UTF_8));
+  }
+
+  private static String family(String tokenizerClass) {
+    return tokenizerClass.replaceFirst("Fast$", "");
   }
 }

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -117,6 +118,27 @@ public final class Hub {
           Repository repository = new Repository(name, settings, web, backoff);
           return cache.snapshot(
               new SnapshotFetch(repository, cache, backoff, silent).outline(wanted));
+        });
+  }
+
+  /** Brings further small files of a commit into the cache, and returns its directory. */
+  public Path fetchFiles(String name, String commit, List<String> files) {
+    return explaining(
+        name,
+        commit,
+        wanted -> {
+          ModelCache cache = new ModelCache(settings.cache(), name);
+          if (!settings.offline()) {
+            Progress silent = (file, done, total) -> {};
+            Backoff backoff = new Backoff(patience, sleeper, silent);
+            SnapshotFetch fetch =
+                new SnapshotFetch(
+                    new Repository(name, settings, web, backoff), cache, backoff, silent);
+            for (String file : files) {
+              fetch.obtain(wanted, file);
+            }
+          }
+          return cache.snapshot(wanted);
         });
   }
 

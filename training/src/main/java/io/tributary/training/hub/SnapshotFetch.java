@@ -169,7 +169,7 @@ final class SnapshotFetch {
   }
 
   /** Returns whether the commit has the file, which is then in the snapshot. */
-  private boolean obtain(String commit, String file) throws IOException, HubException {
+  boolean obtain(String commit, String file) throws IOException, HubException {
     // Missing weights are always asked for again: a mirror may have them tomorrow.
     boolean optional = ModelFiles.OPTIONAL.contains(file) || file.equals(ModelFiles.PROCESSOR);
     if (!cache.has(commit, file) && !(optional && cache.knownAbsent(commit, file))) {

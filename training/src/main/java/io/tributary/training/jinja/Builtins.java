@@ -9,15 +9,17 @@ import static io.tributary.training.jinja.Values.printed;
 import static io.tributary.training.jinja.Values.string;
 import static io.tributary.training.jinja.Values.truth;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ContainerNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.common.store.Json;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/**
- * Functions, filters, tests and methods. An unknown one fails only when it is reached: most stand
- * in branches for tools.
- */
+/** Functions, filters, tests and methods. An unknown one fails only when it is reached. */
 final class Builtins {
   static final Map<String, Arguments.Callee> FUNCTIONS =
       Map.of(
@@ -38,12 +40,16 @@ final class Builtins {
   private Builtins() {}
 
   static Object filter(String name, Object value, Arguments given, Scope scope) {
-    given.requireAtMost(name.equals("join") ? 1 : 3, name);
+    if (!name.equals("tojson")) {
+      given.requireAtMost(name.equals("join") ? 1 : 3, name);
+    }
     return switch (name) {
       case "trim" -> method("strip", printed(value), given, scope);
       case "lower", "upper", "capitalize", "replace" -> method(name, printed(value), given, scope);
       case "items" -> method(name, value, given, scope);
-      case "string", "safe" -> printed(value);
+      case "string" -> value instanceof Map ? PythonJson.repr(tree(value, scope)) : printed(value);
+      case "safe" -> printed(value);
+      case "tojson" -> json(tree(value, scope), given.named());
       case "length", "count" -> items(value).size();
       case "list" -> items(value);
       case "first" -> member(items(value), 0);
@@ -63,6 +69,38 @@ final class Builtins {
               .toList();
       default -> throw TemplateException.unsupported("the filter " + name);
     };
+  }
+
+  private static String json(JsonNode value, Map<String, Object> options) {
+    if (options.isEmpty() || options.equals(Map.of("ensure_ascii", false))) {
+      return PythonJson.dumps(value);
+    } else if (options.equals(Map.of("separators", List.of(",", ":")))) {
+      return PythonJson.compact(value);
+    } else if (options.equals(Map.of("indent", 4))) {
+      return PythonJson.indented(value, 4);
+    }
+    throw TemplateException.unsupported("these options of tojson");
+  }
+
+  /** Lists can share their parts, so each item is paid for. */
+  private static JsonNode tree(Object value, Scope scope) {
+    ContainerNode<?> tree =
+        value instanceof Map ? Json.MAPPER.createObjectNode() : Json.MAPPER.createArrayNode();
+    if (!(value instanceof Map || value instanceof List)) {
+      return value instanceof String || value instanceof Number || value instanceof Boolean
+          ? Json.MAPPER.valueToTree(value)
+          : tree.nullNode();
+    }
+    for (Object item : items(value)) {
+      Object part = value instanceof Map ? member(value, item) : item;
+      scope.value(same -> part);
+      if (tree instanceof ObjectNode fields) {
+        fields.set(printed(item), tree(part, scope));
+      } else {
+        ((ArrayNode) tree).add(tree(part, scope));
+      }
+    }
+    return tree;
   }
 
   private static boolean passes(Object value, Arguments test, Scope scope) {

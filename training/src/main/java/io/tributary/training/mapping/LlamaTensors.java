@@ -1,5 +1,6 @@
 package io.tributary.training.mapping;
 
+import io.tributary.common.base.PyTorchDescription;
 import io.tributary.common.model.BlockTensors;
 import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TransformerConfig;
@@ -15,6 +16,11 @@ import io.tributary.common.model.TransformerConfig;
 public final class LlamaTensors {
   /** A head that is not tied. */
   public static final String HEAD = "lm_head.weight";
+
+  /** Granite 4 keeps gate and up in one matrix, as we do. */
+  public static final String FUSED_INPUT = "shared_mlp.input_linear.weight";
+
+  public static final String FUSED_OUTPUT = "shared_mlp.output_linear.weight";
 
   private LlamaTensors() {}
 
@@ -63,10 +69,15 @@ public final class LlamaTensors {
             from + "post_attention_layernorm.weight", ModelTensors.gain(names.feedForwardNorm()));
       }
       String gateAndUp = ModelTensors.weight(names.feedForwardInput());
-      to.matrix(from + "mlp.gate_proj.weight", gateAndUp, 0, inner, true);
-      to.matrix(from + "mlp.up_proj.weight", gateAndUp, inner, inner, true);
-      to.matrix(
-          from + "mlp.down_proj.weight", ModelTensors.weight(names.feedForwardOutput()), true);
+      String down = ModelTensors.weight(names.feedForwardOutput());
+      if (PyTorchDescription.isGranite4(model.variant())) {
+        to.matrix(from + FUSED_INPUT, gateAndUp, true);
+        to.matrix(from + FUSED_OUTPUT, down, true);
+      } else {
+        to.matrix(from + "mlp.gate_proj.weight", gateAndUp, 0, inner, true);
+        to.matrix(from + "mlp.up_proj.weight", gateAndUp, inner, inner, true);
+        to.matrix(from + "mlp.down_proj.weight", down, true);
+      }
     }
     to.vector("model.norm.weight", ModelTensors.gain(ModelTensors.FINAL_NORM));
     if (model.head().languageModel() && !model.head().tied()) {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.job.AnswerSums;
+import io.tributary.common.scores.RightAnswers;
 import io.tributary.common.wire.ClientMessages;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.v1.Envelope;
@@ -40,6 +41,9 @@ public record SiteReport(
     Optional.ofNullable(evaluation.rightAnswers())
         .ifPresent(
             counted -> report.setWholeAnswers(counted.total()).setRightAnswers(counted.right()));
+    Optional.ofNullable(evaluation.rightAnswers())
+        .map(RightAnswers::calls)
+        .ifPresent(calls -> report.setWholeCalls(calls.total()).setRightCalls(calls.right()));
     Optional.ofNullable(privacy).ifPresent(report::setPrivacy);
     trainingClasses.ifPresent(
         bits -> report.setTrainingClasses(ByteString.copyFrom(bits.toByteArray())));

@@ -15,6 +15,7 @@ public enum Measure {
   LOSS("loss", Better.LOWER),
   TRAINING_LOSS("training loss", Better.LOWER),
   ANSWER_ACCURACY("answer accuracy", Better.HIGHER),
+  CALL_ACCURACY("call accuracy", Better.HIGHER),
   ACCURACY("accuracy", Better.HIGHER),
   MAJORITY_ACCURACY("majority", Better.NEITHER),
   BALANCED_ACCURACY("balanced", Better.HIGHER),
@@ -52,6 +53,7 @@ public enum Measure {
       case LOSS -> Measured.of(of.loss(), null);
       case TRAINING_LOSS -> Measured.of(of.trainingLoss(), null);
       case ANSWER_ACCURACY -> Measured.of(of.answers());
+      case CALL_ACCURACY -> Measured.of(of.answers() == null ? null : of.answers().calls());
       default -> of.scores() != null ? in(of.scores()) : of.noisy().get(this);
     };
   }
@@ -96,7 +98,7 @@ public enum Measure {
   /** Returns the shares of a language model's whole answers, which are shown with their counts. */
   public static List<Measure> counted(JobSpec job) {
     return job.objective() == Objective.LANGUAGE_MODEL || job.objective() == Objective.INFILLING
-        ? List.of(ANSWER_ACCURACY)
+        ? List.of(ANSWER_ACCURACY, CALL_ACCURACY)
         : List.of();
   }
 

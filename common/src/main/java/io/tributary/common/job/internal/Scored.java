@@ -49,6 +49,9 @@ public record Scored(
     boolean rare =
         scores == null
             || (scores.majority() != null && RareClass.beside(scores.majorityAccuracy()));
+    if (get(Measure.CALL_ACCURACY).isPresent()) {
+      return Measure.CALL_ACCURACY;
+    }
     return Stream.concat(
             // Fewer right answers may be free text, of which a few match by luck.
             Measure.counted(job).stream()

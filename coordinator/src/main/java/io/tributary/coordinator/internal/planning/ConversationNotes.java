@@ -33,6 +33,9 @@ public final class ConversationNotes {
     if (sites.values().stream().anyMatch(ConversationFit::getThinks)) {
       notes.add(PlanNote.of(Kind.THINKS, List.of(), List.of(), null, null));
     }
+    if (sites.values().stream().anyMatch(ConversationFit::getTools)) {
+      notes.add(PlanNote.of(Kind.TOOLS, List.of(), List.of(), null, null));
+    }
     return notes;
   }
 

@@ -149,6 +149,11 @@ public record SiteVersion(List<String> capabilities) {
           new Need(
               Caller.TRAINER_SETTINGS,
               job -> job.model().external() != null && job.model().external().settings() != null),
+          new Need(
+              Caller.DECODERS_2,
+              "Granite 4 without PyTorch",
+              job -> PyTorchDescription.isGranite4(job.model().base())),
+          new Need(Caller.TOOLS, "a chat format with tools", SiteVersion::writesTools),
           new Need(Caller.CHAT, job -> needsChat(job, Caller.CHAT)),
           new Need(Caller.CHAT_2, job -> needsChat(job, Caller.CHAT_2)),
           new Need(
@@ -177,6 +182,11 @@ public record SiteVersion(List<String> capabilities) {
 
   private static boolean hasFormat(JobSpec job, AnalysisFormat format) {
     return job.analysis() != null && AnalysisProgram.plan(job).has(format);
+  }
+
+  private static boolean writesTools(JobSpec job) {
+    BaseModel base = job.model().base();
+    return base != null && base.chatFormat() != null && base.chatFormat().tools() != null;
   }
 
   private static boolean needsChat(JobSpec job, String version) {

@@ -264,6 +264,8 @@ public final class JobHistories {
         && scored.sites().stream()
             .allMatch(site -> site.loss() == null || site.rightAnswers() != null)) {
       values.put("answer_accuracy", scored.rightAnswers().share());
+      Optional.ofNullable(scored.rightAnswers().calls())
+          .ifPresent(calls -> values.put("call_accuracy", calls.share()));
     }
     RoundRecord.Privacy noisy = scored.privacy();
     if (noisy != null && noisy.auc() != null) {

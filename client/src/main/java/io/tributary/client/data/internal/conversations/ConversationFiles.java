@@ -305,6 +305,7 @@ public final class ConversationFiles {
                 List.copyOf(ChatColumnNames.PREFERENCES.keySet()),
                 List.copyOf(ChatColumnNames.PREFERENCES.values()),
                 ChatColumnNames.names(stated),
+                ToolFields.COLUMNS,
                 ConversationRow.UNSUPPORTED,
                 ConversationRow.MEDIA)
             .flatMap(List::stream)

@@ -16,6 +16,8 @@ import io.tributary.client.data.internal.files.UnreadColumns;
 import io.tributary.common.store.Json;
 import io.tributary.training.chat.Message;
 import io.tributary.training.chat.Message.Role;
+import io.tributary.training.chat.Tool;
+import io.tributary.training.chat.ToolCall;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -35,21 +37,15 @@ import java.util.stream.Stream;
  */
 public final class ConversationRow {
   private static final Map<String, Role> ROLES =
-      Map.of(
-          "system",
-          Role.SYSTEM,
-          "developer",
-          Role.SYSTEM,
-          "user",
-          Role.USER,
-          "human",
-          Role.USER,
-          "assistant",
-          Role.ASSISTANT,
-          "gpt",
-          Role.ASSISTANT,
-          "model",
-          Role.ASSISTANT);
+      Stream.of(
+              Map.entry(Role.SYSTEM, "system developer"),
+              Map.entry(Role.USER, "user human"),
+              Map.entry(Role.ASSISTANT, "assistant gpt model " + ToolFields.CALL_ROLE),
+              Map.entry(Role.TOOL, "tool function observation ipython"))
+          .flatMap(
+              role ->
+                  Stream.of(role.getValue().split(" ")).map(name -> Map.entry(name, role.getKey())))
+          .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, Map.Entry::getValue));
 
   /** Keys that change what a conversation means, so that it must not be read without them. */
   static final List<String> UNSUPPORTED =
@@ -64,6 +60,7 @@ public final class ConversationRow {
 
   private final Map<String, JsonRows.Value> row;
   private final List<Message> messages = new ArrayList<>();
+  private List<Tool> tools = List.of();
 
   /** What is remarked of single messages, each once for the row. */
   private final Set<String> ofMessages = new LinkedHashSet<>();
@@ -94,7 +91,13 @@ public final class ConversationRow {
                 + ". Name all that an answer depends on by data.chat (--prompt-column and --completion-column)");
       }
     }
-    return messages.stream().allMatch(message -> message.content().isBlank())
+    messages.stream()
+        .flatMap(message -> message.calls().stream())
+        .flatMap(call -> call.misfit(Message.toolsOf(messages)).stream())
+        .distinct()
+        .forEach(misfit -> remarks.add(misfit + ". The row is learned as it is"));
+    return messages.stream()
+            .allMatch(message -> message.content().isBlank() && message.calls().isEmpty())
         ? ""
         : Json.MAPPER.valueToTree(messages).toString();
   }
@@ -103,8 +106,12 @@ public final class ConversationRow {
       Map<String, JsonRows.Value> row, ChatColumns columns, RowRemarks remarks)
       throws BadTextException {
     ConversationRow read = new ConversationRow(row);
-    read.addAll(columns, remarks);
-    return read.messages;
+    try {
+      read.addAll(columns, remarks);
+    } catch (IllegalArgumentException e) {
+      throw new BadTextException(String.valueOf(e.getMessage()));
+    }
+    return Message.withTools(read.messages, read.tools);
   }
 
   /** Leaves out the columns that {@link #heed} remarks on. */
@@ -115,6 +122,7 @@ public final class ConversationRow {
                 ChatColumnNames.names(columns),
                 ChatColumnNames.rejected(columns, names).stream().toList(),
                 beside,
+                ToolFields.COLUMNS,
                 UNSUPPORTED,
                 MEDIA,
                 VERDICTS)
@@ -159,7 +167,9 @@ public final class ConversationRow {
     String key = column.strip().toLowerCase(Locale.ROOT).replaceFirst("\\.(bytes|path|url)$", "");
     JsonNode value = cell(column);
     String word = value.asText().strip();
-    if (UNSUPPORTED.contains(key) || MEDIA.contains(key)) {
+    if (ToolFields.COLUMNS.contains(key) && ToolFields.areTools(key, value)) {
+      tools = ToolFields.tools(value);
+    } else if (UNSUPPORTED.contains(key) || MEDIA.contains(key)) {
       if (value.isContainerNode()) {
         requireEmpty(key, value);
       } else if (!word.isEmpty() && !word.equals("[]")) {
@@ -169,7 +179,7 @@ public final class ConversationRow {
       }
     } else if (VERDICTS.contains(key)) {
       if (isFalse(value)) {
-        messages.replaceAll(message -> new Message(message.role(), message.content(), false));
+        messages.replaceAll(message -> message.learnedIf(false));
       }
       remarkOn(column, value).ifPresent(remarks::add);
     }
@@ -219,8 +229,7 @@ public final class ConversationRow {
     }
     for (int i = 0; i < ending.size(); i++) {
       Message message = ending.get(i);
-      messages.add(
-          new Message(message.role(), message.content(), message.learned() && i >= answer));
+      messages.add(message.learnedIf(i >= answer));
     }
   }
 
@@ -261,7 +270,7 @@ public final class ConversationRow {
     String column = columns.prompt().get(0);
     JsonNode first = cell(column);
     if (columns.prompt().size() == 1 && first.path("messages").isArray()) { // OpenAI's preferences
-      requireEmpty("tools", first.path("tools"));
+      tools = first.hasNonNull("tools") ? ToolFields.tools(first.get("tools")) : tools;
       messages.addAll(messagesOf(first.get("messages"), column, false));
     } else if (columns.prompt().size() == 1
         && (first.isArray()
@@ -373,13 +382,15 @@ public final class ConversationRow {
     Role role = ROLES.get(name.strip().toLowerCase(Locale.ROOT));
     if (role == null) {
       throw new BadTextException(
-          "%s has %s: it must be system, user or assistant"
+          "%s has %s: it must be system, user, assistant or tool"
               .formatted(
                   where,
                   name.isEmpty() ? "no role" : "the role " + DataErrors.shown(List.of(name))));
     }
     for (String key : UNSUPPORTED) {
-      requireEmpty(key, message.path(key));
+      if (role != Role.ASSISTANT || !ToolFields.CALL_KEYS.contains(key)) {
+        requireEmpty(key, message.path(key));
+      }
     }
     for (String key : MEDIA) {
       requireEmpty(key, message.path(key));
@@ -397,8 +408,21 @@ public final class ConversationRow {
     }
     nameUnread(
         message,
-        key -> VERDICTS.contains(key) || List.of(roleKey, contentKey, "weight").contains(key));
+        key ->
+            VERDICTS.contains(key)
+                || List.of(roleKey, contentKey, "weight").contains(key)
+                || (role == Role.TOOL ? ToolFields.RESULT_KEYS : ToolFields.CALL_KEYS)
+                    .contains(key));
     JsonNode content = message.path(contentKey);
+    List<ToolCall> calls = ToolFields.calls(message);
+    if (name.strip().equalsIgnoreCase(ToolFields.CALL_ROLE)) {
+      calls = ToolFields.callsIn(content);
+      content = TextNode.valueOf("");
+    } else if (!calls.isEmpty() && content.isMissingNode()) {
+      content = TextNode.valueOf("");
+    } else if (role == Role.TOOL) {
+      content = ToolFields.result(content);
+    }
     // Some formats wrap a message's text in an object.
     if (role == Role.ASSISTANT
         && content.isObject()
@@ -414,7 +438,9 @@ public final class ConversationRow {
         content(content, "the content of " + where),
         learned
             && weight == 1
-            && VERDICTS.stream().map(message::path).noneMatch(ConversationRow::isFalse));
+            && VERDICTS.stream().map(message::path).noneMatch(ConversationRow::isFalse),
+        calls,
+        List.of());
   }
 
   /** Another tool may mark a bad answer by any key. Parquet gives null for one that is absent. */

@@ -60,6 +60,7 @@ public final class PromptRows {
   private final Set<String> read = new LinkedHashSet<>();
   private final Set<Shape> shapes = EnumSet.noneOf(Shape.class);
   private long count;
+  private boolean hasTools;
 
   /** Passes over all rows, so that a bad one is found before hours of generation. */
   public PromptRows(DataSource source, Consumer<DataProblem> warnings) {
@@ -68,6 +69,7 @@ public final class PromptRows {
     int maxColumns = DataLimits.standard().maxColumns();
     pass(row -> {
           count++;
+          hasTools |= !Message.toolsOf(row.messages()).isEmpty();
           names.addAll(row.fields().keySet());
           Require.that(
               names.size() <= maxColumns,
@@ -84,6 +86,10 @@ public final class PromptRows {
     return count;
   }
 
+  public boolean hasTools() {
+    return hasTools;
+  }
+
   public List<String> names() {
     return List.copyOf(names);
   }
@@ -94,6 +100,9 @@ public final class PromptRows {
 
   /** Says which columns the model gets, and which it does not. */
   public String roles() {
+    if (hasTools) {
+      names.stream().filter(ToolFields.COLUMNS::contains).forEach(read::add);
+    }
     List<String> unread = UnreadColumns.among(names, read.stream());
     return DataErrors.shown(read)
         + (unread.isEmpty() ? "" : "; not read: " + DataErrors.shown(unread));

@@ -10,11 +10,13 @@ import io.tributary.common.model.TextModelConfig;
 import io.tributary.training.chat.Chat;
 import io.tributary.training.chat.ChatEncoder;
 import io.tributary.training.chat.Message;
+import io.tributary.training.chat.Tool;
 import io.tributary.training.decode.ByteText;
 import io.tributary.training.decode.GeneratedText;
 import io.tributary.training.decode.TextGenerator;
 import io.tributary.training.decode.TokenText;
 import io.tributary.training.decode.TokenizerText;
+import io.tributary.training.grammar.JsonSchema;
 import io.tributary.training.pretrained.BaseTokenizers;
 import io.tributary.training.tokens.ByteTokenizer;
 import io.tributary.training.tokens.TextTokenizer;
@@ -79,6 +81,18 @@ public final class GenerationPredictor implements Predictor<String, Prediction> 
         && (config.base().chatFormat() != null || Objective.of(config) == Objective.INFILLING);
   }
 
+  /** Sets the tools of conversations that have none, and the schema of every answer's text. */
+  public GenerationPredictor offering(List<Tool> tools, Optional<JsonSchema> schema) {
+    chat.ifPresent(talk -> talk.offering(tools, schema));
+    return this;
+  }
+
+  /** Splits the answer to a conversation into its text and its calls. */
+  public Message reply(List<Message> asked, Prediction.Generation answer) {
+    return chat.map(talk -> talk.reply(asked, answer.text()))
+        .orElseGet(() -> Message.of(Message.Role.ASSISTANT, answer.text()));
+  }
+
   /** Puts an earlier turn of the chat before the next messages. */
   public void remember(String question, String answer) {
     chat.ifPresent(talk -> talk.remember(question, answer));
@@ -121,7 +135,9 @@ public final class GenerationPredictor implements Predictor<String, Prediction> 
 
   private Prompt ofMessages(List<Message> messages) {
     Message last = messages.isEmpty() ? null : messages.get(messages.size() - 1);
-    if (last == null || last.role() != Message.Role.USER || last.content().isBlank()) {
+    if (last == null
+        || !last.role().asks()
+        || (last.role() == Message.Role.USER && last.content().isBlank())) {
       throw new IllegalArgumentException("the prompt is empty");
     }
     if (chat.isEmpty()) {
@@ -133,7 +149,7 @@ public final class GenerationPredictor implements Predictor<String, Prediction> 
           "the prompt has %d tokens in its chat format but the model reads %d: shorten it"
               .formatted(tokens.length, positions));
     }
-    return new Prompt(tokens, "");
+    return new Prompt(tokens, chat.get().unbound(messages).map(note -> note + " ").orElse(""));
   }
 
   private <I> List<Prediction> answer(

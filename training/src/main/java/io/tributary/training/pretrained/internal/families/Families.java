@@ -20,7 +20,7 @@ public final class Families {
   private Families() {}
 
   public static boolean isNative(HuggingFaceConfig config) {
-    return FAMILIES.containsKey(config.text("model_type"));
+    return FAMILIES.containsKey(config.text("model_type")) && !LlamaRelative.isHybrid(config);
   }
 
   public static Family of(HuggingFaceConfig config) {

@@ -1,5 +1,6 @@
 package io.tributary.training.pretrained.internal.families;
 
+import io.tributary.common.base.PyTorchDescription;
 import io.tributary.common.model.AttentionRules;
 import io.tributary.common.model.BaseVariant;
 import io.tributary.common.model.FeedForwardRules;
@@ -41,7 +42,9 @@ public final class LlamaKind implements ModelKind {
       throw config.refused("token_classification_bias", "a tagger without a bias is not supported");
     }
     Checkpoint.Family family = Families.of(config);
-    if (!gemma && relative != LlamaRelative.MISTRAL) {
+    if (relative == LlamaRelative.GRANITEMOEHYBRID) {
+      requireDense(config);
+    } else if (!gemma && relative != LlamaRelative.MISTRAL) {
       requireFullAttention(config);
     }
     double base = relative == null ? 10_000 : relative.rotaryBase;
@@ -67,6 +70,25 @@ public final class LlamaKind implements ModelKind {
             null,
             null,
             relative == null ? null : relative.read(config));
+  }
+
+  private static void requireDense(HuggingFaceConfig config) {
+    if (LlamaRelative.isHybrid(config)) {
+      throw config.refused(
+          "layer_types", "Mamba, experts and a Granite without rotary positions need PyTorch");
+    }
+    config.choice("normalization_function", "rmsnorm", Map.of("rmsnorm", true));
+    // They only describe the layers that it does not have.
+    config
+        .keys()
+        .fieldNames()
+        .forEachRemaining(
+            key -> {
+              if (key.matches(
+                  "mamba_.*|.*expert.*|router_.*|time_step_.*|layer_types|position_embedding_type")) {
+                boolean unusedButRead = config.has(key);
+              }
+            });
   }
 
   /** Qwen states a window that it does not use. */
@@ -101,7 +123,11 @@ public final class LlamaKind implements ModelKind {
         .width(config.size("hidden_size"))
         .layers(config.size("num_hidden_layers"))
         .heads(heads)
-        .feedForwardWidth(config.size("intermediate_size"))
+        .feedForwardWidth(
+            config.size(
+                PyTorchDescription.isGranite4(variant)
+                    ? "shared_intermediate_size"
+                    : "intermediate_size"))
         .position(rotary.position())
         .attention(attention(heads, keyValueHeads))
         .norm(

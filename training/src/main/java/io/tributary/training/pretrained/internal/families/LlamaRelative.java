@@ -23,7 +23,9 @@ public enum LlamaRelative {
   GEMMA3_TEXT("Gemma3", 1e6),
   MISTRAL("Mistral", 1e4),
   SMOLLM3("SmolLM3", 2e6),
-  GRANITE("Granite", 1e4);
+  GRANITE("Granite", 1e4),
+  /** Only its dense form, with attention in every layer and no experts. That is a Granite. */
+  GRANITEMOEHYBRID("GraniteMoeHybrid", 1e4);
 
   private static final String WINDOW = "sliding_window";
   private static final int USUAL_WINDOW = 4096;
@@ -48,6 +50,22 @@ public enum LlamaRelative {
     return Stream.of(values()).filter(each -> each.modelType().equals(type)).findFirst();
   }
 
+  private boolean isGranite() {
+    return this == GRANITE || this == GRANITEMOEHYBRID;
+  }
+
+  /** Whether it is a Granite 4 that needs transformers: with Mamba, experts or no positions. */
+  static boolean isHybrid(HuggingFaceConfig config) {
+    JsonNode keys = config.keys();
+    return of(config).equals(Optional.of(GRANITEMOEHYBRID))
+        && !(keys.path("num_local_experts").asInt(1) == 0
+            && keys.path("position_embedding_type").asText().equals("rope")
+            && !keys.path("layer_types").isEmpty()
+            && keys.get("layer_types")
+                .valueStream()
+                .allMatch(type -> type.asText().matches("(full_)?attention")));
+  }
+
   String modelType() {
     return name().toLowerCase(Locale.ROOT);
   }
@@ -58,7 +76,7 @@ public enum LlamaRelative {
 
   /** Whether transformers has a class with this head, which exports and PyTorch sites need. */
   public boolean hasHead(HeadRules.Kind head) {
-    return this == GRANITE
+    return isGranite()
         ? head.languageModel()
         : this != GEMMA3_TEXT || head != HeadRules.Kind.TOKEN_CLASSIFICATION;
   }
@@ -74,7 +92,7 @@ public enum LlamaRelative {
   }
 
   int usualKeyValueHeads(int heads) {
-    return this == GRANITE ? heads : this == MISTRAL ? 8 : 4;
+    return isGranite() ? heads : this == MISTRAL ? 8 : 4;
   }
 
   Decoder read(HuggingFaceConfig config) {
@@ -91,7 +109,7 @@ public enum LlamaRelative {
         int interval = config.size("no_rope_layer_interval", 4);
         yield unscaled(null, period(config, "no_rope_layers", "1", "0", interval));
       }
-      case GRANITE ->
+      case GRANITE, GRANITEMOEHYBRID ->
           new Decoder(
               modelType(),
               null,

@@ -1,0 +1,49 @@
+package io.tributary.training.grammar;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** Any text up to the first place where a mark stands. */
+public final class FreeText implements Grammar {
+  private final byte[] mark;
+  private final int matched;
+  private final boolean needsMark;
+  private final Supplier<Grammar> afterMark;
+
+  private FreeText(byte[] mark, int matched, boolean needsMark, Supplier<Grammar> afterMark) {
+    this.mark = mark;
+    this.matched = matched;
+    this.needsMark = needsMark;
+    this.afterMark = afterMark;
+  }
+
+  public static Grammar until(String mark, Supplier<Grammar> afterMark) {
+    return new FreeText(mark.getBytes(StandardCharsets.UTF_8), 0, true, afterMark);
+  }
+
+  /** The same for a text that may also end without the mark. */
+  public static Grammar unless(String mark, Supplier<Grammar> afterMark) {
+    return new FreeText(mark.getBytes(StandardCharsets.UTF_8), 0, false, afterMark);
+  }
+
+  @Override
+  public void read(int unsignedByte, Consumer<Grammar> rest) {
+    int length = matched + 1;
+    while (length > 0
+        && !((mark[length - 1] & 0xff) == unsignedByte
+            && Arrays.equals(mark, 0, length - 1, mark, matched - length + 1, matched))) {
+      length--;
+    }
+    rest.accept(
+        length == mark.length
+            ? afterMark.get()
+            : length == matched ? this : new FreeText(mark, length, needsMark, afterMark));
+  }
+
+  @Override
+  public boolean mayEnd() {
+    return !needsMark;
+  }
+}
