@@ -105,8 +105,8 @@ final class AnswerForm {
           text.append(answer, done, at);
           done = answer.length() - rest.stripLeading().length() + closing.length();
         }
-      } catch (IOException | IllegalArgumentException staysText) {
-        continue;
+      } catch (IOException | IllegalArgumentException noCall) {
+        // It stays in the text.
       }
     }
     text.append(answer, done, answer.length());

@@ -51,7 +51,7 @@ final class SchemaReader {
 
   private final JsonNode root;
   private final Set<String> unsupported;
-  private final Map<JsonNode, AnyOf> referred = new IdentityHashMap<>();
+  private final IdentityHashMap<JsonNode, AnyOf> referred = new IdentityHashMap<>();
 
   SchemaReader(JsonNode root, Set<String> unsupported) {
     this.root = root;

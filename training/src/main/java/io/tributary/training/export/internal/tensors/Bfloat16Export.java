@@ -71,7 +71,9 @@ public final class Bfloat16Export {
     }
     byte[] json = header.toString().getBytes(StandardCharsets.UTF_8);
     int padding = -json.length & 7;
-    out.write(little(new byte[Long.BYTES]).putLong(json.length + padding).array());
+    byte[] size = new byte[Long.BYTES];
+    little(size).putLong(json.length + padding);
+    out.write(size);
     out.write(json);
     out.write(" ".repeat(padding).getBytes(StandardCharsets.US_ASCII));
     for (String name : names) {
@@ -85,12 +87,13 @@ public final class Bfloat16Export {
   /** Rounds to the nearest value, and a tie to the even one. */
   private static byte[] rounded(byte[] singles) {
     ByteBuffer in = little(singles);
-    ByteBuffer out = little(new byte[singles.length / 2]);
+    byte[] halves = new byte[singles.length / 2];
+    ByteBuffer out = little(halves);
     while (in.hasRemaining()) {
       int bits = in.getInt();
       out.putShort((short) ((bits + 0x7fff + ((bits >>> 16) & 1)) >>> 16));
     }
-    return out.array();
+    return halves;
   }
 
   private static boolean isSingle(JsonNode tensor) {
