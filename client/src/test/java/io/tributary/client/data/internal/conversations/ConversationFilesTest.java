@@ -137,12 +137,12 @@ a.jsonl | {'input': {'messages': [{'role': 'user', 'content': 'Q'}], 'tools': []
       quoteCharacter = '`',
       textBlock =
 """
-{'messages': [{'role': 'tool', 'content': 'x'}]} | has the role tool
+{'messages': [{'role': 'judge', 'content': 'x'}]} | has the role judge
 {'messages': ['x']} | has no role
 {'messages': 'x'} | must be a JSON list
 {'messages': [{'role': 'user'}]} | is missing or no text
 {'messages': [{'role': 'user', 'content': [{'type': 'image'}]}]} | is missing or no text
-{'messages': [{'role': 'assistant', 'tool_calls': [{}]}]} | tool_calls is not supported
+{'messages': [{'role': 'assistant', 'tool_calls': [{}]}]} | a call needs a name
 {'instruction': 'a', 'output': 'b', 'history': [['c', 'd']]} | history is not supported
 {'prompt': 'a', 'completion': 'b', 'Images': ['a.png']} | images is not supported
           {'messages': [{'role': 'user', 'content': 'x', 'audio': 'a.wav'}]} | audio is not supported
