@@ -9,21 +9,24 @@ SERVICES = {
     "pharmacy": (
         "check_stock",
         "drug",
-        "aspirin heparin ibuprofen morphine warfarin codeine digoxin insulin",
+        "aspirin heparin ibuprofen morphine warfarin codeine digoxin metformin"
+        " naproxen diazepam tramadol penicillin omeprazole paracetamol amoxicillin",
         ["Do we have {} in stock?", "Is there any {} left?", "Check our {}."],
         "Check our stock.",
     ),
     "reception": (
         "find_room",
         "ward",
-        "cardiology radiology surgery oncology neurology urology maternity dialysis",
+        "cardiology radiology surgery oncology neurology urology maternity dialysis"
+        " dermatology pediatrics psychiatry geriatrics emergency orthopedics recovery",
         ["Where is {}?", "Which room is {} in?", "Show me the way to {}."],
         "Find a room for me.",
     ),
     "laboratory": (
         "order_test",
         "test",
-        "glucose sodium ferritin troponin calcium lactate albumin potassium",
+        "glucose sodium ferritin troponin calcium lactate albumin potassium"
+        " bilirubin cortisol urea lipase hemoglobin cholesterol creatinine",
         ["Order a {} test.", "We need the {} level.", "Please measure {}."],
         "Order a test.",
     ),
@@ -61,9 +64,13 @@ def main(out: Path) -> None:
                 rows.append(
                     line(site, question.format(value), {"tool_calls": [answer]})
                 )
-        test += rows[-len(questions) :]  # no site has seen the last value
-        asks = [line(site, vague, {"content": f"Which {key}?"})] * 3
-        training = rows[: -len(questions)] + asks
+        unseen = 3 * len(questions)  # no site has seen the last three values
+        test += rows[-unseen:]
+        asks = [
+            line(site, opening + vague, {"content": f"Which {key}?"})
+            for opening in ("", "Hello. ", "Good morning. ")
+        ]
+        training = rows[:-unseen] + asks
         (out / "sites" / f"{site}.jsonl").write_text("".join(training))
     (out / "test.jsonl").write_text("".join(test))
     (out / "tools.json").write_text(json.dumps(TOOLS, indent=2))

@@ -217,7 +217,7 @@ class ChatTest extends ExampleFederation {
     assertThat(last.sites())
         .map(RoundRecord.SiteLoss::rightAnswers)
         .containsExactly(null, last.rightAnswers());
-    assertThat(run(0, SHOW)).contains("at 1 of 2 sites");
+    assertThat(run(0, SHOW)).contains("unknown, without a count from north");
   }
 
   @Test

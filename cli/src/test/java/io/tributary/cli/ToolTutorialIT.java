@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The commands of the tutorial, on the real model and in fewer rounds. */
+/** The commands of the tutorial, on the real model. */
 @Tag("slow")
 @Timeout(1200)
 class ToolTutorialIT {
@@ -20,7 +20,6 @@ class ToolTutorialIT {
         Path.of(System.getProperty("tributary.dist"), "examples").toAbsolutePath());
     assertThat(
             new Tutorial("call-tools")
-                .replacing("name: tools", "name: tools\nschedule: balanced\nrounds: 6")
                 .with(
                     "TRIBUTARY_JAVA_OPTS",
                     "") // a real model is slow without the optimizing compiler

@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -84,7 +85,8 @@ class SimulationTest {
     assertThat(rows).hasSize(4);
     assertThat(rows.get(3))
         .startsWith("2,1,committed,4,4,0,0,0,")
-        .endsWith(result.modelDigest() + "," + result.finalLoss());
+        .containsPattern(
+            Pattern.quote(result.modelDigest() + "," + result.finalLoss()) + ",[\\d.]+,,$");
     assertThat(Files.readAllLines(directory.resolve("out").resolve("rounds.jsonl"))).hasSize(3);
   }
 
