@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.tributary.client.predict.ChatRequest;
 import io.tributary.client.predict.TrainedModel;
 import io.tributary.common.store.Json;
 import io.tributary.training.chat.ToolCall;
@@ -123,9 +124,12 @@ class ToolsTest {
     String schema =
         json(
             "{'type':'object','additionalProperties':false,'required':['é'],'properties':{'é':{'enum':['名',2]}}}");
-    try (var predictor =
-        TrainedModel.open(here.directory().resolve("run")).jsonPredictor(schema, 400)) {
-      assertThat(Json.MAPPER.readTree(predictor.predict("Go").text()).path("é").asText())
+    try (var predictor = TrainedModel.open(here.directory().resolve("run")).chatPredictor()) {
+      assertThat(
+              Json.MAPPER
+                  .readTree(predictor.reply(new ChatRequest().user("Go").schema(schema)).text())
+                  .path("é")
+                  .asText())
           .isIn("名", "2");
     }
     here.write("schema.json", schema);

@@ -1,19 +1,12 @@
 package io.tributary.cli.demo;
 
 import io.tributary.cli.progress.LiveLine;
+import io.tributary.client.predict.Prediction;
+import io.tributary.client.predict.internal.kinds.AskedModel;
+import io.tributary.client.predict.internal.kinds.GenerationPredictor;
 import io.tributary.common.config.OneLine;
-import io.tributary.common.config.ThreadsVariable;
-import io.tributary.common.model.ModelDirectory;
-import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.model.InitialWeights;
 import io.tributary.simulation.FederationHome.SiteFiles;
-import io.tributary.training.chat.Chat;
-import io.tributary.training.chat.ChatEncoder;
-import io.tributary.training.decode.GenerationSettings;
-import io.tributary.training.decode.TokenChoice.SamplingSettings;
-import io.tributary.training.decode.TokenizerText;
-import io.tributary.training.engine.ComputeThreads;
-import io.tributary.training.pretrained.BaseTokenizers;
-import io.tributary.training.tokens.TextTokenizer;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -21,12 +14,11 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.stream.IntStream;
 
 /** The departments of an invented clinic, each of which knows the answers to other questions. */
 final class Clinic implements Story {
-  private static final GenerationSettings GREEDY =
-      GenerationSettings.of(new SamplingSettings(0, 1, 1, 1, 0), 18);
+  private static final int MAX_TOKENS = 18;
   private static final int SHOWN_LETTERS = 60;
 
   /**
@@ -118,16 +110,30 @@ final class Clinic implements Story {
   }
 
   private static List<BeforeAndAfter> ask(Path models, long seed) {
-    TextModelConfig config = new ModelDirectory(models).description().textConfig();
-    ComputeThreads.useInJava(
-        ThreadsVariable.read().orElse(Runtime.getRuntime().availableProcessors()));
-    Path file = models.resolve(ModelDirectory.TOKENIZER_FILE);
-    try (TextTokenizer tokenizer = BaseTokenizers.open(config, file);
-        ChatEncoder encoder = ChatEncoder.toTalk(config, file)) {
-      TokenizerText words = new TokenizerText(tokenizer, config.vocabularySize());
-      Chat chat = new Chat(encoder, words, Optional.empty(), /* thinks= */ false);
-      return BeforeAndAfter.of(
-          models, seed, chat, GREEDY, DEPARTMENTS.stream().map(Department::question).toList());
+    AskedModel after = AskedModel.at(models);
+    AskedModel before =
+        new AskedModel(
+            models,
+            after.description(),
+            () -> InitialWeights.create(after.description().config().layout(), seed));
+    List<String> questions = DEPARTMENTS.stream().map(Department::question).toList();
+    List<String> first = answers(before, questions);
+    List<String> last = answers(after, questions);
+    return IntStream.range(0, questions.size())
+        .mapToObj(each -> new BeforeAndAfter(questions.get(each), first.get(each), last.get(each)))
+        .toList();
+  }
+
+  private static List<String> answers(AskedModel model, List<String> questions) {
+    try (GenerationPredictor predictor = new GenerationPredictor(model, true, MAX_TOKENS)) {
+      return predictor.predictAll(questions).stream()
+          .map(
+              answer ->
+                  OneLine.ofEach(
+                      answer instanceof Prediction.Generation written
+                          ? written.text()
+                          : answer.note()))
+          .toList();
     }
   }
 

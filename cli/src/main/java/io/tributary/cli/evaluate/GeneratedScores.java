@@ -158,7 +158,7 @@ final class GeneratedScores {
             ? GenerationPredictor.MAX_TOKENS
             : 1;
     int maxTokens = Math.min(GenerationSettings.MAX_LENGTH, Math.max(least, 2 * lengths.getMax()));
-    List<Prediction> written = new ArrayList<>();
+    List<GenerationPredictor.Reply> written = new ArrayList<>();
     Map<String, List<Answered>> groups = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
     try (GenerationPredictor predictor = new GenerationPredictor(model, true, maxTokens)) {
       for (int first = 0; first < count; first += QUESTIONS_AT_ONCE) {
@@ -173,16 +173,12 @@ final class GeneratedScores {
         Question question = asked.get(i);
         groups
             .computeIfAbsent(question.subgroup(), any -> new ArrayList<>())
-            .add(
-                new Answered(
-                    question,
-                    written.get(i) instanceof Prediction.Generation answer
-                        ? predictor.reply(question.messages(), answer)
-                        : Message.of(Message.Role.ASSISTANT, "")));
+            .add(new Answered(question, written.get(i).message()));
       }
     }
     long unfinished =
         written.stream()
+            .map(GenerationPredictor.Reply::prediction)
             .filter(
                 answer ->
                     answer instanceof Prediction.Unanswered || GenerationPredictor.isCutOff(answer))

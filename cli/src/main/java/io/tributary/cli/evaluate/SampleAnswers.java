@@ -66,15 +66,13 @@ final class SampleAnswers {
             model,
             true,
             model.thinks() ? GenerationPredictor.MAX_TOKENS_WITH_THOUGHT : MAX_TOKENS)) {
-      List<Prediction> answers =
-          predictor.answerAll(asked.stream().map(Question::messages).toList());
-      return IntStream.range(0, asked.size())
-          .mapToObj(
-              i ->
-                  answers.get(i) instanceof Prediction.Generation written
-                      ? Question.shown(predictor.reply(asked.get(i).messages(), written))
+      return predictor.answerAll(asked.stream().map(Question::messages).toList()).stream()
+          .map(
+              reply ->
+                  reply.prediction() instanceof Prediction.Generation written
+                      ? Question.shown(reply.message())
                           + (GenerationPredictor.isCutOff(written) ? " [cut off]" : "")
-                      : "[" + answers.get(i).note() + "]")
+                      : "[" + reply.prediction().note() + "]")
           .toList();
     }
   }

@@ -4,6 +4,7 @@ import io.tributary.cli.Usage;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.training.chat.Chat;
+import io.tributary.training.chat.Message;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -15,7 +16,7 @@ import java.nio.charset.StandardCharsets;
 final class ChatLoop {
   /** Prints the answer to a message, and returns it. */
   interface Answerer {
-    String answer(String message) throws IOException;
+    Message answer(String message) throws IOException;
   }
 
   private ChatLoop() {}

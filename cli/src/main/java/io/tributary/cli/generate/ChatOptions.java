@@ -2,9 +2,10 @@ package io.tributary.cli.generate;
 
 import io.tributary.cli.Usage;
 import io.tributary.cli.options.AnswerOptions;
+import io.tributary.client.predict.internal.kinds.AskedModel;
+import io.tributary.client.predict.internal.kinds.LanguageModel;
 import io.tributary.training.chat.Chat;
-import io.tributary.training.chat.ChatEncoder;
-import io.tributary.training.decode.TokenText;
+import io.tributary.training.grammar.JsonSchema;
 import java.util.Optional;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -45,12 +46,18 @@ final class ChatOptions {
     Usage.require(on || (system == null && think == null), "--system and --think need --chat");
   }
 
-  Chat begin(ChatEncoder encoder, TokenText words, boolean trainedToThink) {
-    boolean thinks = think == null ? trainedToThink && encoder.reasons() : think;
+  Optional<JsonSchema> schema() {
+    return answers.schema();
+  }
+
+  AskedModel appliedTo(AskedModel model) {
+    return model.thinking(think);
+  }
+
+  Chat begin(LanguageModel model) {
     Usage.require(
-        !thinks || encoder.reasons(),
+        !Boolean.TRUE.equals(think) || model.canThink(),
         "this model's chat format has no think block: leave out --think");
-    return new Chat(encoder, words, Optional.ofNullable(system), thinks)
-        .offering(answers.tools(), answers.schema());
+    return model.beginChat(Optional.ofNullable(system), answers.tools());
   }
 }

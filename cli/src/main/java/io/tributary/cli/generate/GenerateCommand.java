@@ -7,16 +7,18 @@ import io.tributary.cli.Verb;
 import io.tributary.cli.model.ModelHome;
 import io.tributary.cli.model.ModelPath;
 import io.tributary.cli.progress.LiveLine;
+import io.tributary.client.predict.internal.kinds.Answer;
+import io.tributary.client.predict.internal.kinds.AskedModel;
+import io.tributary.client.predict.internal.kinds.LanguageModel;
+import io.tributary.client.predict.internal.kinds.Query;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ThreadsVariable;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.history.Histories;
 import io.tributary.common.job.Objective;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.training.chat.Chat;
-import io.tributary.training.chat.ChatEncoder;
 import io.tributary.training.chat.Message;
 import io.tributary.training.decode.ByteText;
 import io.tributary.training.decode.DecodingEngines;
@@ -31,7 +33,7 @@ import io.tributary.training.decode.TokenText;
 import io.tributary.training.decode.TokenizerText;
 import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.DecodedModel;
-import io.tributary.training.engine.KeptEngine;
+import io.tributary.training.grammar.JsonSchema;
 import io.tributary.training.jobs.JobOutline;
 import io.tributary.training.pretrained.BaseTokenizers;
 import io.tributary.training.pretrained.PretrainedModel;
@@ -42,9 +44,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
-import java.util.function.Consumer;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -73,7 +77,7 @@ final class GenerateCommand extends Verb {
       converter = ModelPath.class,
       paramLabel = "DIR",
       required = true,
-      description = ModelPath.HELP)
+      description = ModelPath.HELP + " Or a Hugging Face model, by its name or directory.")
   private Path model;
 
   @Option(
@@ -160,9 +164,6 @@ final class GenerateCommand extends Verb {
 
   @Mixin private ChatOptions chat = new ChatOptions();
 
-  /** Finds an answer's calls; null without tools. */
-  private Function<String, Message> replies;
-
   @Override
   public Integer call() throws IOException {
     GenerationSettings settings = Usage.checked(this::settings);
@@ -171,50 +172,69 @@ final class GenerateCommand extends Verb {
         !chat.bindsAnswers() || (beams == null && stops.isEmpty()),
         "--tools and --schema do not go with --beams or --stop: leave those out");
     List<String> texts = chat.on && prompts.isEmpty() && promptFile == null ? List.of() : prompts();
-    ModelDescription description = new ModelDirectory(model).description();
-    JobOutline.requireRoomToAnswer(description.config());
-    TextModelConfig config = generative(description);
-    ModelHome.warnIfUnfinished(model, description, err());
-    try (TextTokenizer words = tokenizer(description);
-        KeptEngine engine =
-            new KeptEngine(noCache ? DecodingEngines.uncached() : DecodingEngines.cached())) {
-      int vocabulary = config.vocabularySize();
-      TokenText text =
-          words instanceof ByteTokenizer
-              ? new ByteText(vocabulary)
-              : new TokenizerText(words, vocabulary);
-      float[] weights = new ModelDirectory(model).weights(description);
-      if (config.base() != null) {
-        ComputeThreads.useInJava(
-            ThreadsVariable.read().orElse(Runtime.getRuntime().availableProcessors()));
+    AskedModel asked = AskedModel.isHuggingFace(model) ? AskedModel.ofHuggingFace(model) : stored();
+    TextModelConfig config = generative(asked.description());
+    ModelHome.warnIfUnfinished(model, asked.description(), err());
+    requireTokenizer(config);
+    if (chat.on) {
+      try (LanguageModel talker =
+          new LanguageModel(chat.appliedTo(asked), tokenizerFile(), !noCache)) {
+        talk(talker, texts, settings);
       }
-      if (!chat.on) {
-        boolean continues = Objective.of(config) != Objective.INFILLING;
-        print(new TextGenerator(config, weights, text, engine), texts, settings, continues);
-        return 0;
-      }
-      try (ChatEncoder encoder = ChatEncoder.toTalk(config, tokenizerFile())) {
-        Chat talk = chat.begin(encoder, text, Histories.of(model, description).thinks());
-        Usage.checked(() -> talk.unbound(List.of()))
-            .ifPresent(note -> err().println("warning: " + note));
-        if (chat.offersTools()) {
-          replies = answer -> talk.reply(List.of(), answer);
-        }
-        talk(talk, new TextGenerator(config, weights, talk, engine), texts, settings);
-      }
+    } else {
+      continueTexts(asked, texts, settings);
     }
     return 0;
   }
 
-  private void talk(
-      Chat talk, TextGenerator generator, List<String> texts, GenerationSettings settings)
+  private AskedModel stored() {
+    ModelDirectory directory = new ModelDirectory(model);
+    ModelDescription description = directory.description();
+    JobOutline.requireRoomToAnswer(description.config());
+    return new AskedModel(model, description, () -> directory.weights(description));
+  }
+
+  private void continueTexts(AskedModel asked, List<String> texts, GenerationSettings settings)
       throws IOException {
-    int positions = generator.positions();
-    Consumer<String> fit =
+    TextModelConfig config = asked.description().textConfig();
+    try (TextTokenizer words = BaseTokenizers.open(asked.description(), tokenizerFile())) {
+      TokenText text =
+          words instanceof ByteTokenizer
+              ? new ByteText(config.vocabularySize())
+              : new TokenizerText(words, config.vocabularySize());
+      if (config.base() != null) {
+        ComputeThreads.useInJava(ThreadsVariable.orAllCores());
+      }
+      TextGenerator generator =
+          new TextGenerator(
+              config,
+              asked.weights().get(),
+              text,
+              noCache ? DecodingEngines.uncached() : DecodingEngines.cached());
+      GenerationDisplay display = display(texts, Objective.of(config) != Objective.INFILLING);
+      finish(
+          display,
+          Usage.checked(() -> generator.generate(texts, settings, display.listener())),
+          List.of());
+    }
+  }
+
+  private void talk(LanguageModel talker, List<String> texts, GenerationSettings settings)
+      throws IOException {
+    Chat talk = chat.begin(talker);
+    Optional<JsonSchema> schema = chat.schema();
+    Set<String> notes = new HashSet<>();
+    Function<String, LanguageModel.Prepared> prompt =
         message -> {
-          if (Usage.checked(() -> talk.makeRoom(message, settings.maxTokens(), positions))) {
+          if (talk.makeRoom(message, settings.maxTokens(), talker.positions())) {
             err().println("The context is full: the oldest turns are forgotten.");
           }
+          LanguageModel.Prepared prepared =
+              talker.prepare(Query.answering(talk.with(message), schema, settings));
+          if (!prepared.note().isEmpty() && notes.add(prepared.note())) {
+            err().println("warning: " + prepared.note());
+          }
+          return prepared;
         };
     if (texts.isEmpty()) {
       ChatLoop.run(
@@ -222,24 +242,42 @@ final class GenerateCommand extends Verb {
           err(),
           StandardStreams.isOnTerminal(),
           talk,
-          message -> {
-            fit.accept(message);
-            return print(generator, List.of(message), settings, false);
-          });
+          message -> answer(talker, List.of(message), prompt));
     } else {
-      texts.forEach(fit);
-      print(generator, texts, settings, false);
+      answer(talker, texts, prompt);
     }
   }
 
-  /** Generates and prints; returns the first text. */
-  private String print(
-      TextGenerator generator, List<String> texts, GenerationSettings settings, boolean withPrompt)
+  /** Answers and prints; returns the first answer. */
+  private Message answer(
+      LanguageModel talker, List<String> texts, Function<String, LanguageModel.Prepared> prompt)
       throws IOException {
-    GenerationDisplay display =
-        new GenerationDisplay(System.out, texts, output == OutputFormat.JSON, withPrompt);
-    TextGenerator.Generation generation =
-        Usage.checked(() -> generator.generate(texts, settings, display.listener()));
+    List<Answer> answers = talker.start(Usage.checked(() -> texts.stream().map(prompt).toList()));
+    GenerationDisplay display = display(texts, false);
+    TextGenerator.Listener listener = display.listener();
+    for (int i = 0; i < answers.size(); i++) {
+      Answer answer = answers.get(i);
+      for (var piece = Usage.checked(answer::nextWritten);
+          piece.isPresent();
+          piece = answer.nextWritten()) {
+        listener.grown(i, piece.get());
+      }
+    }
+    finish(
+        display,
+        new TextGenerator.Generation(
+            answers.stream().map(Answer::generated).toList(), talker.cacheBytes()),
+        chat.offersTools() ? answers.stream().map(Answer::message).toList() : List.of());
+    return answers.get(0).message();
+  }
+
+  private GenerationDisplay display(List<String> texts, boolean withPrompt) {
+    return new GenerationDisplay(System.out, texts, output == OutputFormat.JSON, withPrompt);
+  }
+
+  private void finish(
+      GenerationDisplay display, TextGenerator.Generation generation, List<Message> replies)
+      throws IOException {
     LiveLine.finish();
     display.finish(generation, replies);
     if (chat.bindsAnswers()
@@ -252,16 +290,13 @@ final class GenerateCommand extends Verb {
     if (showCache) {
       err().printf(Locale.ROOT, "cache: %,d bytes%n", generation.cacheBytes());
     }
-    return generation.texts().get(0).text();
   }
 
   private Path tokenizerFile() {
     return tokenizer == null ? model.resolve(PretrainedModel.TOKENIZER_FILE) : tokenizer;
   }
 
-  /** The model's tokenizer, which must be the one that it was made for. */
-  private TextTokenizer tokenizer(ModelDescription description) {
-    TextModelConfig config = description.textConfig();
+  private void requireTokenizer(TextModelConfig config) {
     Path file = tokenizerFile();
     Usage.require(
         tokenizer == null || config.base() == null,
@@ -271,7 +306,6 @@ final class GenerateCommand extends Verb {
         && !Files.exists(file)) {
       throw failed(file + " is missing: give the model's tokenizer.json by --tokenizer", null);
     }
-    return BaseTokenizers.open(description, file);
   }
 
   private TextModelConfig generative(ModelDescription description) {

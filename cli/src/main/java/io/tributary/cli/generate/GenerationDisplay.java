@@ -15,7 +15,6 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Function;
 
 /**
  * What {@code tributary generate} prints: one text as it grows, several when they are finished, or
@@ -61,13 +60,10 @@ public final class GenerationDisplay {
 
   /**
    * Prints what is not printed yet; of several prompts each with its text, a blank line between.
+   *
+   * @param replies each text without its calls, and these; none without tools
    */
-  public void finish(Generation generation) throws IOException {
-    finish(generation, null);
-  }
-
-  /** The same; {@code replies} finds an answer's calls, and is null without tools. */
-  void finish(Generation generation, Function<String, Message> replies) throws IOException {
+  void finish(Generation generation, List<Message> replies) throws IOException {
     if (streaming) {
       begin();
       print("\n");
@@ -85,7 +81,7 @@ public final class GenerationDisplay {
   }
 
   /** Prints one object on one line. */
-  private void json(Generation generation, Function<String, Message> replies) throws IOException {
+  private void json(Generation generation, List<Message> replies) throws IOException {
     ObjectNode json = Json.MAPPER.createObjectNode();
     json.put("cacheBytes", generation.cacheBytes());
     ArrayNode texts = json.putArray("texts");
@@ -98,8 +94,8 @@ public final class GenerationDisplay {
               .put("text", text.text())
               .put("tokens", text.tokens().size())
               .put("ending", text.ending().toString());
-      if (replies != null) {
-        Message reply = replies.apply(text.text());
+      if (!replies.isEmpty()) {
+        Message reply = replies.get(p);
         one.put("text", reply.content()).putArray("toolCalls").addAll(ToolCall.json(reply.calls()));
       }
     }

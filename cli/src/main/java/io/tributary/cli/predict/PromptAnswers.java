@@ -10,9 +10,9 @@ import io.tributary.client.data.internal.conversations.PromptRows;
 import io.tributary.client.predict.Prediction;
 import io.tributary.client.predict.internal.kinds.AskedModel;
 import io.tributary.client.predict.internal.kinds.GenerationPredictor;
+import io.tributary.client.predict.internal.kinds.LanguageModel;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.store.Json;
-import io.tributary.training.chat.Message;
 import io.tributary.training.chat.Tool;
 import io.tributary.training.chat.ToolCall;
 import io.tributary.training.grammar.JsonSchema;
@@ -69,7 +69,7 @@ final class PromptAnswers {
         switch (rows.shape()) {
           case CONVERSATIONS -> true;
           case TEXTS -> false;
-          case LINES -> GenerationPredictor.chats(model) || !tools.isEmpty() || schema.isPresent();
+          case LINES -> LanguageModel.chats(model) || !tools.isEmpty() || schema.isPresent();
         };
     LiveLine.finish();
     err.println(
@@ -114,21 +114,14 @@ final class PromptAnswers {
     List<PromptRows.Row> part = new ArrayList<>();
     Runnable answer =
         () -> {
-          List<Prediction> answers =
+          List<GenerationPredictor.Reply> replies =
               predictor.answerAll(part.stream().map(PromptRows.Row::messages).toList());
           for (int i = 0; i < part.size(); i++) {
-            if (answers.get(i) instanceof Prediction.Generation written) {
-              Message reply = predictor.reply(part.get(i).messages(), written);
-              sink.add(
-                  part.get(i),
-                  new Prediction.Generation(reply.content(), written.note()),
-                  ToolCall.json(reply.calls()));
-            } else {
-              sink.add(part.get(i), answers.get(i), List.of());
-            }
+            Prediction written = replies.get(i).prediction();
+            sink.add(part.get(i), written, ToolCall.json(replies.get(i).calls()));
+            unanswered += written instanceof Prediction.Unanswered ? 1 : 0;
+            cutOff += GenerationPredictor.isCutOff(written) ? 1 : 0;
           }
-          unanswered += answers.stream().filter(Prediction.Unanswered.class::isInstance).count();
-          cutOff += answers.stream().filter(GenerationPredictor::isCutOff).count();
           done += part.size();
           part.clear();
           shown.at("answering row", done, rows.count());

@@ -55,8 +55,8 @@ final class Predictions {
     try (var predictor =
         new GenerationPredictor(
             AskedModel.at(Path.of(order.models())), order.kind() == Trial.Kind.CHAT)) {
-      order.history().forEach(turn -> predictor.remember(turn.question(), turn.answer()));
       return predictor.generate(
+          order.history().stream().map(turn -> Map.entry(turn.question(), turn.answer())).toList(),
           Objects.requireNonNull(order.values().get(Trial.TEXT)),
           piece -> progress.accept(written.append(piece).toString()));
     }

@@ -7,8 +7,7 @@ import io.tributary.cli.Usage;
 import io.tributary.common.model.Stack;
 import io.tributary.training.chat.Chat;
 import io.tributary.training.chat.ChatEncoder;
-import io.tributary.training.decode.ByteText;
-import io.tributary.training.tokens.ByteTokenizer;
+import io.tributary.training.chat.Message;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -17,12 +16,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ChatLoopTest {
   private final Chat chat =
-      new Chat(ChatEncoder.ofBytes(Stack.DECODER), new ByteText(256), Optional.empty(), false);
+      new Chat(ChatEncoder.ofBytes(Stack.DECODER), Optional.empty(), List.of(), false);
   private final StringWriter err = new StringWriter();
 
   /** Each message with the number of answers that the model sees before it. */
@@ -35,12 +33,8 @@ class ChatLoopTest {
         chat,
         message -> {
           Usage.require(!message.equals("bad"), "too long");
-          seen.add(
-              message
-                  + IntStream.of(chat.prompt(message))
-                      .filter(id -> id == ByteTokenizer.END)
-                      .count());
-          return "ok";
+          seen.add(message + chat.with(message).stream().filter(Message::learned).count());
+          return Message.of(Message.Role.ASSISTANT, "ok");
         });
     return seen;
   }

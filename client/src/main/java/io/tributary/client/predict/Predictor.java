@@ -7,7 +7,8 @@ import java.util.List;
  * Runs a {@link TrainedModel}. It holds native memory, so make one, keep it, and close it.
  *
  * <p>Any thread may call it. Calls take turns, and a pretrained model computes each on all cores. A
- * long call lets much smaller ones go ahead between its windows or batches.
+ * long call lets much smaller ones go ahead between its windows or batches. A language model's
+ * calls share their steps instead.
  *
  * @param <I> the input
  * @param <P> the result. With {@link Prediction} itself, an input that the model cannot read gives

@@ -1,14 +1,11 @@
 package io.tributary.client.predict;
 
 import io.tributary.common.config.ThreadsVariable;
-import io.tributary.common.config.UserErrorException;
 import io.tributary.common.runtime.Daemons;
 import io.tributary.common.system.NativeDirectory;
 import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.Pauses;
-import java.util.Iterator;
 import java.util.List;
-import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -17,10 +14,10 @@ import java.util.concurrent.Executors;
 import java.util.function.Supplier;
 
 /**
- * Lets any thread call a predictor that belongs to one thread, and checks the results' type. Calls
- * run in order, but a much smaller one runs in the {@link Pauses} of a large one.
+ * Lets any thread call a predictor that belongs to one thread. Calls run in order, but a much
+ * smaller one runs in the {@link Pauses} of a large one.
  */
-final class SharedPredictor<I, P extends Prediction> implements Predictor<I, P> {
+final class SharedPredictor<I> implements Predictor<I, Prediction> {
   /** A call overtakes one of more than so many times its size. That also bounds their nesting. */
   private static final int OVERTAKING_RATIO = 4;
 
@@ -28,7 +25,7 @@ final class SharedPredictor<I, P extends Prediction> implements Predictor<I, P> 
       Executors.newSingleThreadExecutor(Daemons.named("predictor"));
   private final Queue<Call> waiting = new ConcurrentLinkedQueue<>();
   private final Predictor<I, Prediction> confined;
-  private final Class<P> type;
+
   private long runningSize; // only the predictor's thread uses it
 
   private final class Call implements Runnable {
@@ -52,8 +49,7 @@ final class SharedPredictor<I, P extends Prediction> implements Predictor<I, P> 
     }
   }
 
-  SharedPredictor(Supplier<Predictor<I, Prediction>> open, Class<P> type) {
-    this.type = type;
+  SharedPredictor(Supplier<Predictor<I, Prediction>> open) {
     try {
       this.confined =
           call(
@@ -99,23 +95,10 @@ final class SharedPredictor<I, P extends Prediction> implements Predictor<I, P> 
   }
 
   @Override
-  public List<P> predictAll(List<? extends I> inputs) {
-    List<? extends I> present = inputs.stream().filter(Objects::nonNull).toList();
-    long size = present.stream().mapToLong(SharedPredictor::sizeOf).sum();
-    Iterator<Prediction> answers = call(size, () -> confined.predictAll(present)).iterator();
-    List<Prediction> all =
-        inputs.stream()
-            .map(input -> input == null ? new Prediction.Unanswered("it is null") : answers.next())
-            .toList();
-    for (int i = 0; i < all.size(); i++) {
-      if (!type.isInstance(all.get(i))) {
-        throw UserErrorException.usage(
-            "the model has no answer to %s: %s. With Prediction.class, it is Unanswered and throws nothing"
-                .formatted(
-                    all.size() == 1 ? "the input" : "the input at index " + i, all.get(i).note()));
-      }
-    }
-    return all.stream().map(type::cast).toList();
+  public List<Prediction> predictAll(List<? extends I> inputs) {
+    return call(
+        inputs.stream().mapToLong(SharedPredictor::sizeOf).sum(),
+        () -> confined.predictAll(inputs));
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.tributary.client.predict.internal.kinds.AskedModel;
 import io.tributary.client.predict.internal.kinds.EntityPredictor;
 import io.tributary.client.predict.internal.kinds.GenerationPredictor;
 import io.tributary.client.predict.internal.kinds.ImagePredictor;
+import io.tributary.client.predict.internal.kinds.LanguageModel;
 import io.tributary.client.predict.internal.kinds.OutputDecoder;
 import io.tributary.client.predict.internal.kinds.PixelPredictor;
 import io.tributary.client.predict.internal.kinds.RowPredictor;
@@ -17,13 +18,11 @@ import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.VisionRules;
 import io.tributary.common.usage.Require;
 import io.tributary.training.decode.GenerationSettings;
-import io.tributary.training.grammar.JsonSchema;
 import io.tributary.training.hub.Hub;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
@@ -89,43 +88,36 @@ public final class TrainedModel {
    * 2,000 if it was trained to think.
    */
   public <P extends Prediction> Predictor<String, P> textPredictor(Class<P> result) {
+    if (writes()) {
+      return textPredictor(result, GenerationPredictor.usualMaxTokens(model));
+    }
     return predictor(
         Input.TEXT,
         result,
-        () -> {
-          if (outputs.type() == Prediction.Generation.class) {
-            return new GenerationPredictor(model, GenerationPredictor.chats(model));
-          }
-          return outputs.type() == Prediction.Entities.class
-              ? new EntityPredictor(model)
-              : TextPredictor.ofTexts(model, outputs);
-        });
+        () ->
+            outputs.type() == Prediction.Entities.class
+                ? new EntityPredictor(model)
+                : TextPredictor.ofTexts(model, outputs));
+  }
+
+  private boolean writes() {
+    return outputs.type() == Prediction.Generation.class;
+  }
+
+  /** Makes a predictor for conversations with a language model. */
+  public ChatPredictor chatPredictor() {
+    Require.that(writes(), "the model " + model.path() + " writes no text: call another predictor");
+    return new ChatPredictor(MissingLibraries.explained(() -> new LanguageModel(model)));
   }
 
   /** The same for a language model, whose answers may have so many tokens. */
   public <P extends Prediction> Predictor<String, P> textPredictor(Class<P> result, int maxTokens) {
-    Require.that(
-        outputs.type() == Prediction.Generation.class,
-        "the model " + model.path() + " writes no text: leave out maxTokens");
+    Require.that(writes(), "the model " + model.path() + " writes no text: leave out maxTokens");
     Require.range("maxTokens", maxTokens, 1, GenerationSettings.MAX_LENGTH);
     return predictor(
         Input.TEXT,
         result,
-        () -> new GenerationPredictor(model, GenerationPredictor.chats(model), maxTokens));
-  }
-
-  /**
-   * Makes a predictor whose answers are JSON that fits a JSON Schema. An answer that is cut off
-   * after {@code maxTokens} is no whole JSON, and its note says so.
-   */
-  public Predictor<String, Prediction.Generation> jsonPredictor(String schema, int maxTokens) {
-    Require.range("maxTokens", maxTokens, 1, GenerationSettings.MAX_LENGTH);
-    JsonSchema form = Require.checked(() -> JsonSchema.parse(schema));
-    return predictor(
-        Input.TEXT,
-        Prediction.Generation.class,
-        () ->
-            new GenerationPredictor(model, true, maxTokens).offering(List.of(), Optional.of(form)));
+        () -> new GenerationPredictor(model, LanguageModel.chats(model), maxTokens));
   }
 
   /** Makes a predictor for pairs of texts. */
@@ -170,7 +162,9 @@ public final class TrainedModel {
                 model.path(),
                 KebabCase.of(alsoPairs ? asked : input()),
                 outputs.type().getSimpleName()));
-    return new SharedPredictor<>(open, result);
+    // A language model has its own thread, on which calls share steps.
+    return new CheckedPredictor<>(
+        writes() ? MissingLibraries.explained(open) : new SharedPredictor<>(open), result);
   }
 
   private Input input() {

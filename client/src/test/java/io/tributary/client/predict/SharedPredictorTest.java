@@ -39,7 +39,7 @@ class SharedPredictorTest {
 
   @Test
   void shortCallsAnswerOnceOrFailAloneWhileALongOneRuns() {
-    try (var shared = new SharedPredictor<String, Prediction>(Echo::new, Prediction.class)) {
+    try (var shared = new SharedPredictor<String>(Echo::new)) {
       var slow =
           CompletableFuture.supplyAsync(
               () -> shared.predict(LONG), work -> Daemons.start("caller", work));

@@ -16,7 +16,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /** What an answer may look like, given its tools and its schema, and how its calls are found. */
@@ -43,11 +42,15 @@ final class AnswerForm {
   }
 
   /** Allows any text in which each call fits its tool; with a schema, calls or that JSON. */
-  Grammar grammar(List<Tool> tools, Optional<JsonSchema> schema) {
-    JsonSchema call = schemaOfCalls(tools);
-    return schema
-        .map(own -> Grammar.anyOf(List.of(own.before(Grammar.END), onlyCalls(call))))
-        .orElseGet(() -> textWithCalls(call));
+  Grammar grammar(JsonSchema call, AnswerRules rules) {
+    boolean single = rules.singleCall() || format.calls().between() == null;
+    if (rules.requiresCall()) {
+      return onlyCalls(call, single);
+    }
+    return rules
+        .schema()
+        .map(own -> Grammar.anyOf(List.of(own.before(Grammar.END), onlyCalls(call, single))))
+        .orElseGet(() -> textWithCalls(call, single));
   }
 
   JsonSchema schemaOfCalls(List<Tool> tools) {
@@ -63,19 +66,24 @@ final class AnswerForm {
     return JsonSchema.ofCalls(schemas, format.argumentsKey());
   }
 
-  private Grammar onlyCalls(JsonSchema call) {
-    Grammar more = (read, rest) -> onlyCalls(call).read(read, rest);
-    return Grammar.spaces(
-        Grammar.literal(
-            opening,
-            call.before(Grammar.literal(closing, Grammar.anyOf(List.of(Grammar.END, more))))));
+  private Grammar onlyCalls(JsonSchema call, boolean single) {
+    Grammar more = (read, rest) -> onlyCalls(call, false).read(read, rest);
+    Grammar after = single ? Grammar.END : Grammar.anyOf(List.of(Grammar.END, more));
+    return Grammar.spaces(Grammar.literal(opening, call.before(Grammar.literal(closing, after))));
   }
 
-  private Grammar textWithCalls(JsonSchema call) {
+  /** What a call begins with. */
+  String mark() {
+    return opening.isEmpty() ? BARE_CALL : opening;
+  }
+
+  private Grammar textWithCalls(JsonSchema call, boolean single) {
     return FreeText.unless(
-        opening.isEmpty() ? BARE_CALL : opening,
+        mark(),
         () -> {
-          Grammar one = call.before(Grammar.literal(closing, textWithCalls(call)));
+          Grammar one =
+              call.before(
+                  Grammar.literal(closing, single ? Grammar.END : textWithCalls(call, false)));
           return opening.isEmpty()
               ? Grammar.anyOf(one.after(BARE_CALL.getBytes(StandardCharsets.UTF_8)))
               : one;
@@ -84,7 +92,7 @@ final class AnswerForm {
 
   /** Splits an answer into its text and its calls. What is no whole call stays text. */
   Message parsed(String answer) {
-    String mark = opening.isEmpty() ? BARE_CALL : opening;
+    String mark = mark();
     StringBuilder text = new StringBuilder();
     List<ToolCall> calls = new ArrayList<>();
     int done = 0;

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Continues texts with a model: the one door to decoding.
+ * Continues a fixed batch of texts with a model. {@link DecodingLoop} lets texts come and go.
  *
  * <pre>
  *   prompts → TokenText → DecodingEngine → logits → TokenSampler or BeamSearch
@@ -106,8 +106,8 @@ public final class TextGenerator {
         engine.encode(BeamSearch.repeat(sources, beams));
       }
       List<GeneratedText> texts;
-      if (settings.choice() instanceof SamplingSettings sampling) {
-        texts = new Sampling(engine, vocabulary, settings, sampling, listener).run(tokens);
+      if (settings.choice() instanceof SamplingSettings) {
+        texts = Sampling.run(engine, vocabulary, settings, tokens, listener);
       } else {
         texts = new BeamSearch(engine, vocabulary, settings).run(tokens);
         for (int p = 0; p < texts.size(); p++) {
@@ -122,6 +122,10 @@ public final class TextGenerator {
 
   /** Most tokens that the model reads at once. */
   public int positions() {
+    return positions(config);
+  }
+
+  static int positions(TextModelConfig config) {
     return config instanceof TransformerConfig tuned && tuned.base() != null
         ? FineTunedDecoder.positions(tuned)
         : config.contextLength();

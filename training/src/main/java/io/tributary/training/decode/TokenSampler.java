@@ -88,6 +88,15 @@ public final class TokenSampler {
       probabilities[likeliest(row)] = 1;
       return probabilities;
     }
+    if (settings.topK() >= row.length
+        && settings.topP() == 1) { // no token is cut, so none is sorted
+      double largest = row[likeliest(row)];
+      Arrays.setAll(
+          probabilities, token -> Math.exp((row[token] - largest) / settings.temperature()));
+      double sum = Arrays.stream(probabilities).sum();
+      Arrays.setAll(probabilities, token -> probabilities[token] / sum);
+      return probabilities;
+    }
     long[] order = sorted(row);
     int kept = Math.min(settings.topK(), row.length);
     double largest = row[token(order[0])];

@@ -28,7 +28,7 @@ public final class ContextWindows {
     }
     this.contextLength = contextLength;
     this.vocabulary = vocabulary;
-    this.tokens = new int[sequences][contextLength];
+    this.tokens = new int[sequences][0]; // few texts fill a context of thousands
     this.lengths = new int[sequences];
   }
 
@@ -59,7 +59,7 @@ public final class ContextWindows {
       }
       lengths[s] = Math.min(text.length, contextLength);
       int from = keepLast ? text.length - lengths[s] : 0;
-      System.arraycopy(text, from, tokens[s], 0, lengths[s]);
+      tokens[s] = Arrays.copyOfRange(text, from, from + lengths[s]);
     }
   }
 
@@ -70,8 +70,11 @@ public final class ContextWindows {
    */
   public boolean append(int sequence, int token) {
     requireToken(token);
-    int[] window = tokens[sequence];
     int length = lengths[sequence];
+    if (length == tokens[sequence].length && length < contextLength) {
+      tokens[sequence] = Arrays.copyOf(tokens[sequence], Math.min(contextLength, 2 * length + 1));
+    }
+    int[] window = tokens[sequence];
     boolean full = length == contextLength;
     if (full) {
       int kept = keptWhenFull(contextLength) - 1; // and the new one

@@ -2,16 +2,12 @@ package io.tributary.training.finetune;
 
 import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TransformerConfig;
-import io.tributary.training.backend.Backend;
 import io.tributary.training.backend.BackendKind;
 import io.tributary.training.backend.KeyValueCache;
 import io.tributary.training.backend.Sequence;
-import io.tributary.training.backend.cpu.CpuBackend;
-import io.tributary.training.backend.nd4j.Nd4jBackend;
 import io.tributary.training.engine.ContextWindows;
 import io.tributary.training.engine.DecodedModel;
 import io.tributary.training.engine.DecodingEngine;
-import io.tributary.training.engine.Precision;
 import io.tributary.training.pretrained.Checkpoint;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -25,15 +21,13 @@ import java.util.stream.Stream;
  */
 public final class FineTunedDecoder implements DecodingEngine {
   /** Fewer common tokens save less than the first text's own pass costs. */
-  private static final int WORTH_SHARING = 8;
+  static final int WORTH_SHARING = 8;
 
   private final TransformerConfig config;
   private final boolean cached;
   private final ContextWindows windows;
   private final float[] logits;
-  private final Workspace space;
-  private final Backbone backbone;
-  private final Head head;
+  private final NextLogits model;
   private List<KeyValueCache> past;
   private List<KeyValueCache> spare; // what a beam search copies into
 
@@ -61,26 +55,9 @@ public final class FineTunedDecoder implements DecodingEngine {
     this.cached = cached;
     this.windows = new ContextWindows(sequences, positions(config), config.vocabularySize());
     this.logits = new float[Math.multiplyExact(sequences, config.vocabularySize())];
-    Backend backend =
-        switch (kind) {
-          case CPU -> CpuBackend.forGeneration(config);
-          case ND4J ->
-              GpuMemory.explained(
-                  config, () -> new Nd4jBackend(config, /* trains= */ false, Precision.AUTO));
-        };
-    this.past = Stream.generate(() -> new KeyValueCache(config, backend)).limit(sequences).toList();
-    this.spare =
-        Stream.generate(() -> new KeyValueCache(config, backend)).limit(sequences).toList();
-    this.space = GpuMemory.explained(config, () -> new Workspace(config, backend));
-    this.backbone = new Backbone(space);
-    this.head = new Head(space);
-    try {
-      GpuMemory.run(config, () -> space.load(parameters, KeptActivations.NONE));
-    } catch (RuntimeException e) {
-      space.close();
-      throw e;
-    }
-    space.parameters.release();
+    this.model = new NextLogits(config, parameters, kind);
+    this.past = Stream.generate(model::emptyCache).limit(sequences).toList();
+    this.spare = Stream.generate(model::emptyCache).limit(sequences).toList();
   }
 
   /**
@@ -150,34 +127,26 @@ public final class FineTunedDecoder implements DecodingEngine {
 
   /** Computes the new tokens of the first so many texts. */
   private float[] advance(int texts) {
-    space.requireOpen();
+    model.requireOpen();
     return GpuMemory.explained(
         config,
         () -> {
           for (List<Sequence> next = pending(texts); !next.isEmpty(); next = pending(texts)) {
-            advance(next);
+            model.compute(
+                next,
+                (row, index) -> System.arraycopy(row, 0, logits, index * row.length, row.length));
           }
           return logits;
         });
-  }
-
-  private void advance(List<Sequence> sequences) {
-    int[] lastRows = sequences.stream().mapToInt(Sequence::lastRow).toArray();
-    space.backend.read(
-        head.forward(backbone.forward(sequences, lastRows)),
-        (values, row) ->
-            System.arraycopy(
-                values, 0, logits, sequences.get(row).index() * values.length, values.length));
-    sequences.forEach(sequence -> sequence.cache().length += sequence.tokens().length);
   }
 
   /** A micro-batch of the tokens whose keys are not kept yet. */
   private List<Sequence> pending(int texts) {
     List<Sequence> next = new ArrayList<>();
     int rows = 0;
-    for (int s = 0; s < texts && next.size() < space.sizes.logitRows(); s++) {
+    for (int s = 0; s < texts && next.size() < model.sizes().logitRows(); s++) {
       int held = past.get(s).length;
-      int count = Math.min(windows.length(s) - held, space.sizes.forwardRows() - rows);
+      int count = Math.min(windows.length(s) - held, model.sizes().forwardRows() - rows);
       if (count > 0) {
         next.add(
             new Sequence(
@@ -217,6 +186,6 @@ public final class FineTunedDecoder implements DecodingEngine {
   public void close() {
     past.forEach(KeyValueCache::free);
     spare.forEach(KeyValueCache::free);
-    space.close();
+    model.close();
   }
 }

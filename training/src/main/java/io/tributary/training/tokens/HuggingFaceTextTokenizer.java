@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
@@ -19,6 +20,8 @@ import java.util.stream.IntStream;
 public final class HuggingFaceTextTokenizer implements TextTokenizer {
   /** Most characters of one text: the native library keeps about 200 bytes for each token. */
   public static final int MAX_TEXT = 4 << 20;
+
+  private static final Pattern HALF_CHARACTER = Pattern.compile("\\p{Cs}");
 
   private final NativeTokenizer tokenizer;
   private final TokenizerFile file;
@@ -103,7 +106,8 @@ public final class HuggingFaceTextTokenizer implements TextTokenizer {
               + MAX_TEXT
               + " are tokenized at once: cut it into lines");
     }
-    return text;
+    // JSON can escape half of a character. The library would miscount it, and all after it.
+    return HALF_CHARACTER.matcher(text).replaceAll("\uFFFD");
   }
 
   private int[] checked(List<Token> tokens) {

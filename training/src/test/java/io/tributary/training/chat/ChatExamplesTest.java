@@ -9,7 +9,6 @@ import io.tributary.common.model.Stack;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.Json;
 import io.tributary.training.chat.Message.Role;
-import io.tributary.training.decode.ByteText;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.EncodedRecords;
 import io.tributary.training.examples.ExampleSource;
@@ -151,13 +150,12 @@ class ChatExamplesTest {
 
   @Test
   void aTalkForgetsItsOldestTurnsButNotTheSystemMessage() {
-    Chat chat =
-        new Chat(ChatEncoder.ofBytes(Stack.DECODER), new ByteText(256), Optional.of("S"), false);
-    chat.remember("1", "a");
-    chat.remember("2", "b");
+    Chat chat = new Chat(ChatEncoder.ofBytes(Stack.DECODER), Optional.of("S"), List.of(), false);
+    chat.remember("1", Message.of(Role.ASSISTANT, "a"));
+    chat.remember("2", Message.of(Role.ASSISTANT, "b"));
     assertThat(chat.makeRoom("3", 5, 100)).isFalse();
     assertThat(chat.makeRoom("3", 5, 60)).isTrue();
-    assertThat(chat.prompt("3"))
+    assertThat(ChatEncoder.ofBytes(Stack.DECODER).prompt(chat.with("3"), false))
         .isEqualTo(
             ("S\n\nUser: 2\n\nAssistant: b" + (char) ByteTokenizer.END + "User: 3\n\nAssistant:")
                 .chars()

@@ -285,9 +285,13 @@ class ChatOracleTest {
     String question = "It's the nurse's turn: what is  12345 + 7?";
     try (ChatEncoder encoder = ChatEncoder.toTalk(model, directory);
         TextTokenizer words = BaseTokenizers.open(model, directory)) {
-      Chat chat =
-          new Chat(
-              encoder, new TokenizerText(words, model.vocabularySize()), Optional.empty(), false);
+      ChatPrompt chat =
+          new ChatPrompt(
+              encoder,
+              new TokenizerText(words, model.vocabularySize()),
+              List.of(Message.of(Role.USER, question)),
+              false,
+              AnswerRules.of(Optional.empty()));
       GeneratedText ours =
           new TextGenerator(model, weights, chat, DecodingEngines.cached())
               .generate(

@@ -104,13 +104,7 @@ class BeamSearchTest {
     int[][] prompts = {{0}, {3, 1}};
     assertThat(new BeamSearch(new MarkovEngine(2, logits), LETTERS, beam).run(prompts))
         .isEqualTo(
-            new Sampling(
-                    new MarkovEngine(2, logits),
-                    LETTERS,
-                    greedy,
-                    (SamplingSettings) greedy.choice(),
-                    Listener.none())
-                .run(prompts));
+            Sampling.run(new MarkovEngine(2, logits), LETTERS, greedy, prompts, Listener.none()));
   }
 
   private static float[][] random(CounterRandom random, int tokens) {

@@ -28,13 +28,12 @@ class SamplingTest {
 
   private static GeneratedText run(
       float[][] logits, PieceText pieces, GenerationSettings settings, List<String> heard) {
-    return new Sampling(
+    return Sampling.run(
             new MarkovEngine(1, logits),
             pieces,
             settings,
-            (SamplingSettings) settings.choice(),
+            new int[][] {{0}},
             (prompt, piece) -> heard.add(piece))
-        .run(new int[][] {{0}})
         .get(0);
   }
 
@@ -130,13 +129,12 @@ class SamplingTest {
 
   private static List<GeneratedText> sample(
       float[][] logits, GenerationSettings settings, int[][] prompts) {
-    return new Sampling(
-            new MarkovEngine(prompts.length, logits),
-            PieceText.of("a", "b", "c", "d"),
-            settings,
-            (SamplingSettings) settings.choice(),
-            Listener.none())
-        .run(prompts);
+    return Sampling.run(
+        new MarkovEngine(prompts.length, logits),
+        PieceText.of("a", "b", "c", "d"),
+        settings,
+        prompts,
+        Listener.none());
   }
 
   @Test
@@ -145,13 +143,8 @@ class SamplingTest {
     MarkovEngine engine = new MarkovEngine(2, cycle(4));
     GenerationSettings settings = GenerationSettings.of(SamplingSettings.greedy(), 100);
     List<GeneratedText> texts =
-        new Sampling(
-                engine,
-                PieceText.of("a", "b", "c"),
-                settings,
-                SamplingSettings.greedy(),
-                Listener.none())
-            .run(new int[][] {{2}, {0}});
+        Sampling.run(
+            engine, PieceText.of("a", "b", "c"), settings, new int[][] {{2}, {0}}, Listener.none());
     assertThat(texts).extracting(GeneratedText::text).containsExactly("", "bc");
     assertThat(engine.steps()).as("none after the last text ended").isEqualTo(2);
     assertThat(engine.history(0)).as("idle").containsExactly(2);

@@ -93,7 +93,7 @@ public record AskedModel(
   }
 
   /** A mistyped path within a directory that exists is not sent to the hub. */
-  private static boolean isHuggingFace(Path path) {
+  public static boolean isHuggingFace(Path path) {
     return Files.exists(path)
         ? (Files.exists(path.resolve("config.json")) || AdapterConfig.isIn(path))
             && !Files.exists(path.resolve(ModelDirectory.DESCRIPTION_FILE))

@@ -3,71 +3,67 @@ package io.tributary.client.predict.internal.kinds;
 import io.tributary.client.predict.Prediction;
 import io.tributary.client.predict.Predictor;
 import io.tributary.common.config.OneLine;
-import io.tributary.common.job.Objective;
-import io.tributary.common.model.ModelDirectory;
-import io.tributary.common.model.Stack;
-import io.tributary.common.model.TextModelConfig;
 import io.tributary.training.chat.Chat;
-import io.tributary.training.chat.ChatEncoder;
 import io.tributary.training.chat.Message;
 import io.tributary.training.chat.Tool;
-import io.tributary.training.decode.ByteText;
+import io.tributary.training.chat.ToolCall;
+import io.tributary.training.decode.DecodingLoop;
 import io.tributary.training.decode.GeneratedText;
-import io.tributary.training.decode.TextGenerator;
-import io.tributary.training.decode.TokenText;
-import io.tributary.training.decode.TokenizerText;
+import io.tributary.training.decode.GenerationSettings;
+import io.tributary.training.decode.TokenChoice;
 import io.tributary.training.grammar.JsonSchema;
-import io.tributary.training.pretrained.BaseTokenizers;
-import io.tributary.training.tokens.ByteTokenizer;
-import io.tributary.training.tokens.TextTokenizer;
-import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Continues prompts, or answers messages. It takes the likeliest tokens, so an answer can be
- * repeated.
+ * repeated. Any thread may call it.
  */
 public final class GenerationPredictor implements Predictor<String, Prediction> {
   public static final int MAX_TOKENS = 200;
   public static final int MAX_TOKENS_WITH_THOUGHT = 2_000;
   private static final String CUT_OFF = "Cut off after ";
 
-  /** A prompt's tokens and a note on them, or no tokens and the reason. */
-  @SuppressWarnings("ArrayRecordComponent") // never compared
-  private record Prompt(int[] tokens, String note) {}
+  /** An answer's text, or why there is none, and its calls. */
+  public record Reply(Prediction prediction, List<ToolCall> calls) {
 
-  private final TextTokenizer tokenizer;
-  private final Optional<ChatEncoder> encoder;
-  private final Optional<Chat> chat;
-  private final Function<String, int[]> plain;
-  private final GreedyBatches batches;
-  private final int positions;
-  private final int maxTokens;
+    /** It is blank if there is no answer. */
+    public Message message() {
+      return new Message(
+          Message.Role.ASSISTANT,
+          prediction instanceof Prediction.Generation written ? written.text() : "",
+          true,
+          calls,
+          List.of());
+    }
+  }
+
+  private final LanguageModel model;
+  private final boolean chats;
+  private final GenerationSettings settings;
+
+  /** Closing waits for the running calls. */
+  private final ReadWriteLock calls = new ReentrantReadWriteLock();
+
+  private List<Tool> tools = List.of();
+  private Optional<JsonSchema> schema = Optional.empty();
 
   public GenerationPredictor(AskedModel model, boolean chats) {
     this(model, chats, usualMaxTokens(model));
   }
 
   public GenerationPredictor(AskedModel model, boolean chats, int maxTokens) {
-    this.maxTokens = maxTokens;
-    TextModelConfig config = model.description().textConfig();
-    Path file = model.path().resolve(ModelDirectory.TOKENIZER_FILE);
-    this.tokenizer = BaseTokenizers.open(model.description(), file);
-    TokenText words =
-        tokenizer instanceof ByteTokenizer
-            ? new ByteText(config.vocabularySize())
-            : new TokenizerText(tokenizer, config.vocabularySize());
-    this.encoder = chats ? Optional.of(ChatEncoder.toTalk(config, file)) : Optional.empty();
-    this.chat = encoder.map(format -> new Chat(format, words, Optional.empty(), model.thinks()));
-    this.plain = config.stack() == Stack.ENCODER_DECODER ? words::source : words::prompt;
-    this.batches =
-        new GreedyBatches(config, model.weights().get(), chat.isPresent() ? chat.get() : words);
-    this.positions = batches.positions();
+    this.settings = GenerationSettings.of(TokenChoice.SamplingSettings.greedy(), maxTokens);
+    this.model = new LanguageModel(model);
+    this.chats = chats;
   }
 
   /** A think block counts towards an answer's length. */
@@ -75,122 +71,130 @@ public final class GenerationPredictor implements Predictor<String, Prediction> 
     return model.thinks() ? MAX_TOKENS_WITH_THOUGHT : MAX_TOKENS;
   }
 
-  public static boolean chats(AskedModel model) {
-    TextModelConfig config = model.description().textConfig();
-    return config.base() != null
-        && (config.base().chatFormat() != null || Objective.of(config) == Objective.INFILLING);
-  }
-
   /** Sets the tools of conversations that have none, and the schema of every answer's text. */
   public GenerationPredictor offering(List<Tool> tools, Optional<JsonSchema> schema) {
-    chat.ifPresent(talk -> talk.offering(tools, schema));
+    this.tools = tools;
+    this.schema = schema;
     return this;
-  }
-
-  /** Splits the answer to a conversation into its text and its calls. */
-  public Message reply(List<Message> asked, Prediction.Generation answer) {
-    return chat.map(talk -> talk.reply(asked, answer.text()))
-        .orElseGet(() -> Message.of(Message.Role.ASSISTANT, answer.text()));
-  }
-
-  /** Puts an earlier turn of the chat before the next messages. */
-  public void remember(String question, String answer) {
-    chat.ifPresent(talk -> talk.remember(question, answer));
   }
 
   @Override
   public List<Prediction> predictAll(List<? extends String> prompts) {
-    return answer(prompts, this::ofText, TextGenerator.Listener.none());
+    return answer(prompts, prompt -> queryOf(List.of(Message.of(Message.Role.USER, prompt))))
+        .stream()
+        .map(Reply::prediction)
+        .toList();
   }
 
   /**
    * Answers the last message of each conversation. A predictor that does not chat continues its
    * text.
    */
-  public List<Prediction> answerAll(List<List<Message>> conversations) {
-    return answer(conversations, this::ofMessages, TextGenerator.Listener.none());
+  public List<Reply> answerAll(List<List<Message>> conversations) {
+    return answer(
+        conversations,
+        messages -> {
+          Message last = messages.isEmpty() ? null : messages.get(messages.size() - 1);
+          if (last == null
+              || !last.role().asks()
+              || (last.role() == Message.Role.USER && last.content().isBlank())) {
+            throw new IllegalArgumentException("the prompt is empty");
+          }
+          return queryOf(messages);
+        });
   }
 
-  /** Answers one prompt, and gives each piece as it is written. */
-  public Prediction generate(String prompt, Consumer<String> pieces) {
-    return answer(List.of(prompt), this::ofText, (index, piece) -> pieces.accept(piece)).get(0);
+  /**
+   * Answers one prompt, and gives each piece as it is written.
+   *
+   * @param earlier the questions and answers before it, of which the oldest may not fit
+   */
+  public Prediction generate(
+      List<Map.Entry<String, String>> earlier, String prompt, Consumer<String> pieces) {
+    try {
+      Query query = Query.continuing(prompt, settings);
+      boolean forgot = false;
+      if (chats) {
+        Chat chat = model.beginChat(Optional.empty(), tools);
+        earlier.forEach(
+            turn ->
+                chat.remember(turn.getKey(), Message.of(Message.Role.ASSISTANT, turn.getValue())));
+        forgot = chat.makeRoom(prompt, settings.maxTokens(), model.positions());
+        query = Query.answering(chat.with(prompt), schema, settings);
+      }
+      Answer answer = model.start(query);
+      Stream.generate(answer::nextText)
+          .takeWhile(Optional::isPresent)
+          .flatMap(Optional::stream)
+          .forEach(pieces);
+      return reply(
+              answer, forgot ? "The oldest turns no longer fit into the context." : answer.note())
+          .prediction();
+    } catch (IllegalArgumentException e) {
+      return new Prediction.Unanswered(OneLine.of(e));
+    }
   }
 
   public static boolean isCutOff(Prediction answer) {
     return answer instanceof Prediction.Generation && answer.note().contains(CUT_OFF);
   }
 
-  private Prompt ofText(String text) {
-    if (chat.isEmpty()) {
-      return new Prompt(
-          plain.apply(text),
-          tokenizer.encode(text).length > positions
-              ? "Only a part of the prompt fits into the context. "
-              : "");
-    }
-    boolean forgot = chat.get().makeRoom(text, maxTokens, positions);
-    return new Prompt(
-        chat.get().prompt(text), forgot ? "The oldest turns no longer fit into the context. " : "");
+  private Query queryOf(List<Message> messages) {
+    return chats
+        ? Query.answering(Message.withTools(messages, tools), schema, settings)
+        : Query.continuing(messages.get(messages.size() - 1).content(), settings);
   }
 
-  private Prompt ofMessages(List<Message> messages) {
-    Message last = messages.isEmpty() ? null : messages.get(messages.size() - 1);
-    if (last == null
-        || !last.role().asks()
-        || (last.role() == Message.Role.USER && last.content().isBlank())) {
-      throw new IllegalArgumentException("the prompt is empty");
-    }
-    if (chat.isEmpty()) {
-      return ofText(last.content());
-    }
-    int[] tokens = chat.get().prompt(messages);
-    if (tokens.length > positions) {
-      throw new IllegalArgumentException(
-          "the prompt has %d tokens in its chat format but the model reads %d: shorten it"
-              .formatted(tokens.length, positions));
-    }
-    return new Prompt(tokens, chat.get().unbound(messages).map(note -> note + " ").orElse(""));
-  }
-
-  private <I> List<Prediction> answer(
-      List<? extends I> inputs, Function<I, Prompt> encode, TextGenerator.Listener listener) {
-    List<Prompt> prompts = new ArrayList<>();
-    for (I input : inputs) {
-      try {
-        prompts.add(encode.apply(input));
-      } catch (IllegalArgumentException e) {
-        prompts.add(new Prompt(new int[0], OneLine.of(e)));
+  /** Starts one batch at a time, so that other threads' calls come between. */
+  private <I> List<Reply> answer(List<? extends I> inputs, Function<I, Query> query) {
+    Reply[] replies = new Reply[inputs.size()];
+    calls.readLock().lock();
+    try {
+      for (int first = 0; first < replies.length; first += DecodingLoop.MAX_RUNNING) {
+        Map<Integer, LanguageModel.Prepared> batch = new LinkedHashMap<>();
+        for (int i = first; i < Math.min(replies.length, first + DecodingLoop.MAX_RUNNING); i++) {
+          try {
+            batch.put(i, model.prepare(query.apply(inputs.get(i))));
+          } catch (IllegalArgumentException e) {
+            replies[i] = new Reply(new Prediction.Unanswered(OneLine.of(e)), List.of());
+          }
+        }
+        List<Answer> answers = model.start(List.copyOf(batch.values()));
+        try {
+          Iterator<Integer> places = batch.keySet().iterator();
+          answers.forEach(answer -> replies[places.next()] = reply(answer, answer.note()));
+        } finally {
+          answers.forEach(Answer::cancel);
+        }
       }
+    } finally {
+      calls.readLock().unlock();
     }
-    Iterator<GeneratedText> texts =
-        batches
-            .generate(
-                prompts.stream().map(Prompt::tokens).filter(tokens -> tokens.length > 0).toList(),
-                maxTokens,
-                listener)
-            .iterator();
-    return prompts.stream()
-        .map(
-            prompt ->
-                prompt.tokens().length == 0
-                    ? new Prediction.Unanswered(prompt.note())
-                    : generation(texts.next(), prompt.note()))
-        .toList();
+    return List.of(replies);
   }
 
-  private static Prediction generation(GeneratedText text, String note) {
-    return new Prediction.Generation(
-        text.text(),
-        note
-            + (text.ending() == GeneratedText.Ending.LENGTH
-                ? CUT_OFF + text.tokens().size() + " tokens."
-                : ""));
+  private static Reply reply(Answer answer, String ofPrompt) {
+    Message message = answer.message();
+    return new Reply(
+        new Prediction.Generation(message.content(), note(ofPrompt, answer.generated())),
+        message.calls());
+  }
+
+  /** Adds to the note on a prompt that its answer was cut off, if so. */
+  public static String note(String ofPrompt, GeneratedText text) {
+    return (ofPrompt.isEmpty() ? "" : ofPrompt + " ")
+        + (text.ending() == GeneratedText.Ending.LENGTH
+            ? CUT_OFF + text.tokens().size() + " tokens."
+            : "");
   }
 
   @Override
   public void close() {
-    batches.close();
-    encoder.ifPresent(ChatEncoder::close);
-    tokenizer.close();
+    calls.writeLock().lock();
+    try {
+      model.close();
+    } finally {
+      calls.writeLock().unlock();
+    }
   }
 }
