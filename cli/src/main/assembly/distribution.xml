@@ -63,6 +63,7 @@
         <include>reproduce/*/*</include>
         <include>patients/*</include>
         <include>tools/*</include>
+        <include>langchain4j/*</include>
         <include>messages/*</include>
         <include>database/*</include>
         <include>pictures/*</include>

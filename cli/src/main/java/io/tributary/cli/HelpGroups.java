@@ -30,7 +30,7 @@ final class HelpGroups {
       List.of(
           new Group("Try it", "demo doctor"),
           new Group("Train", "simulate job sweep privacy reproduce"),
-          new Group("Use a model", "generate predict evaluate model"),
+          new Group("Use a model", "generate predict serve evaluate model"),
           new Group("Run a federation", "certs coordinator client site log audit"),
           new Group("The command line", "help completion prepare"));
 

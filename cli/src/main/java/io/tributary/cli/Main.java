@@ -51,12 +51,12 @@ public final class Main {
   /** Each also needs a place in {@link HelpGroups}. */
   private static final List<String> NOUNS =
       List.of(
-          "certs coordinator client job site log audit privacy evaluate predict generate model demo simulate sweep reproduce doctor completion help prepare"
+          "certs coordinator client job site log audit privacy evaluate predict generate serve model demo simulate sweep reproduce doctor completion help prepare"
               .split(" ", -1));
 
   /** These run the model that they download. A coordinator only passes it on to its sites. */
   private static final List<String> RUN_MODELS =
-      List.of("demo", "simulate", "sweep", "reproduce", "generate", "predict", "evaluate");
+      List.of("demo", "simulate", "sweep", "reproduce", "generate", "predict", "evaluate", "serve");
 
   private Main() {}
 

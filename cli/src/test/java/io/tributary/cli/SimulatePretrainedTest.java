@@ -72,7 +72,7 @@ class SimulatePretrainedTest {
 
   @ParameterizedTest
   @CsvSource({"language, generate", "classifier, predict"})
-  void theCommandsThatARunPrintsWork(String job, String verb) {
+  void theCommandsThatARunPrintsWork(String job, String verb) throws Exception {
     List<String> commands =
         here.run(0, "simulate --job ~%s.yaml --data ~sites --out ~%1$s".formatted(job))
             .lines()
@@ -80,8 +80,12 @@ class SimulatePretrainedTest {
             .skip(1)
             .map(line -> line.replace("  tributary ", ""))
             .toList();
-    assertThat(commands).hasSize(2).first().asString().startsWith(verb);
-    for (String command : commands) {
+    assertThat(commands).hasSize(3).first().asString().startsWith(verb);
+    try (Served served = new Served(Path.of(commands.get(1).replace("serve --model ", "")), null)) {
+      assertThat(served.json(200, "/predict", "{'text':'the'}").get("prediction").isTextual())
+          .isTrue();
+    }
+    for (String command : List.of(commands.get(0), commands.get(2))) {
       here.run(
           0,
           command

@@ -87,6 +87,8 @@ public final class NextSteps {
     }
     List<String> lines = new ArrayList<>(List.of("What next:"));
     lines.add("  " + command() + " " + use(job.modelConfig(), out, ""));
+    ModelUse.serve(job.modelConfig(), Path.of(shown(out)))
+        .ifPresent(line -> lines.add("  " + command() + " " + line));
     useTrees(job, out).forEach(line -> lines.add("  " + command() + " " + line));
     if (job.model().base() != null && job.model().tuning().kind() == TuningRules.Kind.LORA) {
       lines.add(
@@ -134,6 +136,7 @@ public final class NextSteps {
         ? List.of()
         : List.of(
             "predict" + model + " --data new.csv --out answers.csv",
+            "serve" + model,
             "model export" + model + " --format xgboost --out trees.json");
   }
 
@@ -148,6 +151,8 @@ public final class NextSteps {
     List<String> lines = new ArrayList<>();
     if (summary.modelDirectory() != null && !onlySitesCanUse(job)) {
       lines.add(use(job.modelConfig(), Path.of(summary.modelDirectory()), ""));
+      ModelUse.serve(job.modelConfig(), Path.of(shown(Path.of(summary.modelDirectory()))))
+          .ifPresent(lines::add);
     }
     String config = " --config " + word(coordinator.toString());
     lines.add("job show " + word(job.name()) + config);

@@ -94,7 +94,7 @@ final class EntityAnswers {
         + "\n";
   }
 
-  private static Entity entity(String text, Prediction.Entity found) {
+  static Entity entity(String text, Prediction.Entity found) {
     return new Entity(
         found.text(),
         found.label(),

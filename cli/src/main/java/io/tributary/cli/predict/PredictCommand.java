@@ -2,6 +2,7 @@ package io.tributary.cli.predict;
 
 import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
+import io.tributary.cli.model.ModelCaveats;
 import io.tributary.cli.model.ModelHome;
 import io.tributary.cli.model.ModelPath;
 import io.tributary.cli.options.AnswerOptions;
@@ -40,10 +41,7 @@ import io.tributary.client.train.internal.data.VocabularyFit;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.ThreadsVariable;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.history.ModelHistory;
-import io.tributary.common.history.TrainingJob;
 import io.tributary.common.job.Objective;
-import io.tributary.common.job.internal.JobClasses;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.TableConfig;
@@ -54,7 +52,6 @@ import io.tributary.training.decode.GenerationSettings;
 import io.tributary.training.engine.ComputeThreads;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
@@ -196,7 +193,7 @@ final class PredictCommand extends Verb {
       err().println(TestScores.thresholdRemark(asked.threshold()) + " --threshold sets another.");
     }
     ModelHome.warnIfUnfinished(model, description, err());
-    tellCaveats(asked);
+    ModelCaveats.print(asked, err());
     useAllCores(description.config());
     if (tags) {
       answerEntities(asked);
@@ -467,31 +464,6 @@ final class PredictCommand extends Verb {
       LiveLine.finish();
       (out == null ? err() : out()).println(OneLine.of(answers.summary(), Integer.MAX_VALUE));
       warnOf(vocabulary);
-    }
-  }
-
-  private static List<String> caveatsOf(ModelHistory history) {
-    List<String> caveats = new ArrayList<>(history.caveats());
-    history
-        .lastJob()
-        .map(TrainingJob::classes)
-        .filter(known -> !known.noisy() && !known.untrained().isEmpty())
-        .ifPresent(
-            known ->
-                caveats.add(
-                    OneLine.of(
-                        "The model has not learned these classes, so do not read their probabilities as risks: "
-                            + JobClasses.listed(known.untrained()))));
-    return caveats;
-  }
-
-  private void tellCaveats(AskedModel asked) {
-    try {
-      asked
-          .history()
-          .ifPresent(history -> caveatsOf(history).forEach(text -> err().println("note: " + text)));
-    } catch (UserErrorException e) { // the answers do not rest on the history
-      err().println("warning: " + e.getMessage());
     }
   }
 

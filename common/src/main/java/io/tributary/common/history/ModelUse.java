@@ -10,9 +10,12 @@ import io.tributary.common.model.VisionRules;
 import io.tributary.common.system.OperatingSystem;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /** The first command to try with a trained model. */
 public final class ModelUse {
+  private static final String SHOW = "model show";
+
   private ModelUse() {}
 
   /**
@@ -46,7 +49,13 @@ public final class ModelUse {
     }
     return speaks(config, models)
         ? "generate" + model + " --prompt \"To be, or not\""
-        : "model show" + model;
+        : SHOW + model;
+  }
+
+  /** Returns the command that serves it, unless only other programs can compute it. */
+  public static Optional<String> serve(ModelConfig config, Path models) {
+    return Optional.of("serve --model " + OperatingSystem.current().quote(models.toString()))
+        .filter(any -> !command(config, models, "").startsWith(SHOW));
   }
 
   /** A base without a chat template learns conversations in a plain format. */

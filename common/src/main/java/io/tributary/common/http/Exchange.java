@@ -97,6 +97,11 @@ public final class Exchange {
     connection.handleOn(executor, answer);
   }
 
+  /** Runs an action, which must not block, once the caller has closed its side. */
+  public void whenLeft(Runnable action) {
+    connection.whenLeft(action);
+  }
+
   /** Sets a header of the answer. */
   public void set(String name, String value) {
     headers.set(name, value);

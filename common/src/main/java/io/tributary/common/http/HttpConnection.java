@@ -51,6 +51,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   private final Consumer<Exchange> handler;
   private final CompletableFuture<byte[]> body = new CompletableFuture<>();
   private final CompletableFuture<Boolean> arrived = new CompletableFuture<>();
+  private final CompletableFuture<Boolean> left = new CompletableFuture<>();
   private final AtomicInteger workers = new AtomicInteger();
   private ByteArrayOutputStream received = new ByteArrayOutputStream();
   private @Nullable HttpRequest undispatched;
@@ -74,7 +75,10 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     channel
         .closeFuture()
         .addListener(
-            closed -> body.completeExceptionally(new EOFException("the request broke off")));
+            closed -> {
+              body.completeExceptionally(new EOFException("the request broke off"));
+              left.complete(true);
+            });
   }
 
   @Override
@@ -172,6 +176,12 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     }
   }
 
+  /** Only a socket that is read shows that its peer has closed it. */
+  void whenLeft(Runnable action) {
+    channel.eventLoop().execute(() -> channel.config().setAutoRead(true));
+    var unused = left.thenRun(action);
+  }
+
   boolean hasArrived() {
     return arrived.isDone();
   }
@@ -227,8 +237,11 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
 
   @Override
   public void userEventTriggered(ChannelHandlerContext context, Object event) {
-    if (event instanceof ChannelInputShutdownEvent && !arrived.isDone()) {
-      cut();
+    if (event instanceof ChannelInputShutdownEvent) {
+      left.complete(true);
+      if (!arrived.isDone()) {
+        cut();
+      }
     }
   }
 

@@ -59,20 +59,26 @@ public final class HttpListener implements AutoCloseable {
   private final CompletableFuture<Consumer<Exchange>> handler = new CompletableFuture<>();
   private final Channel listening;
 
-  /** Takes a port on loopback: there is no plain HTTP anywhere else. */
+  /** Takes a port on loopback. */
   public static HttpListener onLoopback(int port) throws IOException {
     return new HttpListener(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), null);
   }
 
   /** Takes a port for HTTPS. */
   public static HttpListener withTls(InetSocketAddress address, SslContext tls) throws IOException {
-    if (address.isUnresolved()) {
-      throw new IOException("there is no such host");
-    }
     return new HttpListener(address, Objects.requireNonNull(tls));
   }
 
+  /** Takes a port for plain HTTP. Off loopback, the user must have declined TLS. */
+  public static HttpListener withoutTls(InetSocketAddress address) throws IOException {
+    return new HttpListener(address, null);
+  }
+
   private HttpListener(InetSocketAddress address, @Nullable SslContext tls) throws IOException {
+    if (address.isUnresolved()) {
+      close();
+      throw new IOException("there is no such host");
+    }
     threads.allowCoreThreadTimeOut(true);
     ChannelFuture bound =
         new ServerBootstrap()

@@ -14,7 +14,7 @@ public final class Metrics {
   private final PrometheusMeterRegistry registry =
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
 
-  Metrics() {
+  public Metrics() {
     new JvmMemoryMetrics().bindTo(registry);
   }
 
@@ -40,7 +40,8 @@ public final class Metrics {
         .increment((double) value);
   }
 
-  String scrape() {
+  /** Returns them in the text format of Prometheus, once. */
+  public String scrape() {
     try {
       return registry.scrape();
     } finally {

@@ -19,14 +19,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** One request to a page: first what anybody may ask, then who asks, then the subject's routes. */
 final class PageRequest {
   private static final Logger LOG = LoggerFactory.getLogger(PageRequest.class);
-  private static final Pattern ASSET = Pattern.compile("/[a-z-]+\\.(js|css)");
 
   /**
    * The page sends its pass here, which leaves Authorization to a proxy that asks for a password.
@@ -97,7 +95,7 @@ final class PageRequest {
 
   /** Answers; {@code https} is null on loopback. */
   static void serve(Page page, Https https, Exchange exchange) {
-    BrowserRules.HEADERS.forEach(exchange::set);
+    PageFiles.protect(exchange);
     try {
       new PageRequest(
               page, exchange, https == null ? null : exchange.address(), new URI(exchange.target()))
@@ -125,7 +123,6 @@ final class PageRequest {
     }
     try {
       switch (path) { // these tell nothing of jobs or sites without a secret of their own
-        case "/" -> file("index.html", "text/html");
         case "/healthz" -> send(Answer.of(200, "alive"));
         case "/readyz" ->
             send(page.subject().isReady() ? Answer.of(200, "ready") : Answer.of(503, "not ready"));
@@ -137,10 +134,10 @@ final class PageRequest {
           route(ticket.session().from(address), "GET", ticket.path());
         }
         default -> {
-          if (ASSET.matcher(path).matches()
-              && PageServer.class.getResource(path.substring(1)) != null) {
-            file(path.substring(1), path.endsWith(".js") ? "text/javascript" : "text/css");
-          } else if (OWN.containsKey(path)) {
+          if (PageFiles.send(exchange, path, "index.html")) {
+            return;
+          }
+          if (OWN.containsKey(path)) {
             own(bearer());
           } else {
             route(bearer(), exchange.method(), path);
@@ -294,10 +291,6 @@ final class PageRequest {
 
   private String request() {
     return exchange.method() + " " + path;
-  }
-
-  private void file(String name, String type) {
-    exchange.send(200, type + "; charset=utf-8", PageServer.resource(name));
   }
 
   private void send(Answer answer) {

@@ -36,7 +36,8 @@ export async function refresh() {
   const next = {job, downloads: JSON.stringify([outputs.downloads, outputs.note]), trial: JSON.stringify(outputs.trial)};
   if (next.downloads !== shown.downloads) place.children[0].replaceWith(downloadSection(job, outputs));
   if (outputs.trial && next.trial !== shown.trial && may('POST /v1/jobs/NAME/try')) {
-    place.children[1].replaceWith(trialSection(job, outputs.trial));
+    place.children[1].replaceWith(trialSection(outputs.trial,
+      async (question, activity) => (await activity.task(jobPath(job) + '/try', question)).result, 'the coordinator, and to no site'));
   }
   shown = {...next, trial: next.trial ?? shown.trial}; // a resumed job keeps its form
 }

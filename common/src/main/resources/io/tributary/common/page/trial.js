@@ -1,19 +1,21 @@
-// Tries a job's model on a text, an image, a row or a conversation.
+// Tries a model on a text, an image, a row or a conversation.
 import {Activity} from './activity.js';
-import {jobPath} from './api.js';
 import {button, el, form, marked, table} from './dom.js';
 import {control, grid, valuesOf} from './fields.js';
 
 /** @typedef {{text: string, scores: {label: string, probability: number}[], note: string}} Answer */
 
+/** @typedef {{values: Record<string, unknown>, history: {question: string, answer: string}[]}} Question */
+
 const VERBS = {row: 'Predict', text: 'Predict', image: 'Predict', entities: 'Find entities', continuation: 'Continue', chat: 'Send'};
 const MAX_IMAGE_MB = 12; // as in Trial.java
 
 /**
- * @param {string} job
  * @param {{kind: keyof typeof VERBS | 'none', fields: import('./fields.js').Field[], obstacle: string}} trial
+ * @param {(question: Question, activity: Activity) => Promise<Answer>} send
+ * @param {string} receiver who gets the input
  */
-export function trialSection(job, {kind, fields, obstacle}) {
+export function trialSection({kind, fields, obstacle}, send, receiver) {
   const section = el('section', {id: 'trial', class: 'larger'}, el('h2', {}, 'Try the model'));
   if (kind === 'none') {
     section.append(el('p', {}, ...marked(obstacle)));
@@ -32,7 +34,7 @@ export function trialSection(job, {kind, fields, obstacle}) {
   /** @returns {Promise<Answer>} */
   async function ask() {
     const values = kind === 'image' ? {image: await base64(upload.files?.[0])} : valuesOf(controls);
-    return (await activity.task(jobPath(job) + '/try', {values, history})).result;
+    return send({values, history}, activity);
   }
 
   async function predict() {
@@ -61,7 +63,7 @@ export function trialSection(job, {kind, fields, obstacle}) {
     el('div', {class: 'actions'},
       el('button', {class: 'primary'}, VERBS[kind]),
       kind === 'chat' ? button('New conversation', () => activity.run(forget)) : '',
-      el('span', {class: 'hint'}, `${kind === 'image' ? 'The file' : 'What you type'} goes to the coordinator, and to no site.`)));
+      el('span', {class: 'hint'}, `${kind === 'image' ? 'The file' : 'What you type'} goes to ${receiver}.`)));
   section.append(...kind === 'chat' ? [answers, inputs] : [inputs, answers], activity.element);
   return section;
 }

@@ -47,7 +47,8 @@ public record Trial(Kind kind, List<Field> fields, String obstacle) {
     }
   }
 
-  static Trial of(FittedModel model, boolean takesMissingValues) {
+  /** The form of trees or a regression. */
+  public static Trial of(FittedModel model, boolean takesMissingValues) {
     return new Trial(
         Kind.ROW,
         model.inputs().stream()
@@ -56,7 +57,8 @@ public record Trial(Kind kind, List<Field> fields, String obstacle) {
         "");
   }
 
-  static Trial of(ModelConfig config, boolean readsTexts) {
+  /** The form of any other model. */
+  public static Trial of(ModelConfig config, boolean readsTexts) {
     if (config instanceof TableConfig table) {
       return table.image() != null
           ? ofImage()

@@ -96,7 +96,11 @@ final class FinishedSections {
             "privacy",
             history.privacy().line(),
             "to use it",
-            use));
+            use,
+            "to serve it",
+            ModelUse.serve(description.config(), model)
+                .map(line -> Cell.of("tributary " + line, Look.CODE))
+                .orElse(null)));
     return facts;
   }
 
