@@ -8,9 +8,21 @@ import com.networknt.schema.InputFormat;
 import com.networknt.schema.Schema;
 import com.networknt.schema.SchemaRegistry;
 import com.networknt.schema.SpecificationVersion;
+import io.tributary.common.model.Stack;
 import io.tributary.common.store.Json;
+import io.tributary.training.chat.AnswerRules;
+import io.tributary.training.chat.ChatEncoder;
+import io.tributary.training.chat.ChatPrompt;
+import io.tributary.training.chat.Message;
+import io.tributary.training.chat.ToolCall;
+import io.tributary.training.decode.ByteText;
+import io.tributary.training.decode.Continuation;
+import io.tributary.training.decode.GeneratedText;
+import io.tributary.training.decode.GenerationSettings;
+import io.tributary.training.decode.TokenChoice.SamplingSettings;
 import io.tributary.training.grammar.Grammar;
 import io.tributary.training.grammar.JsonSchema;
+import io.tributary.training.tokens.ByteTokenizer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -104,6 +116,57 @@ class JsonGrammarTest {
         }
       }
     }
+  }
+
+  /** A model that mostly spells the intended bytes, and now and then another one. */
+  private static GeneratedText drawn(byte[] intended, Optional<JsonSchema> schema, long seed) {
+    int vocabulary = 256;
+    ChatPrompt prompt =
+        new ChatPrompt(
+            ChatEncoder.ofBytes(Stack.DECODER),
+            new ByteText(vocabulary),
+            List.of(Message.of(Message.Role.USER, "?")),
+            false,
+            AnswerRules.of(schema));
+    Continuation text =
+        new Continuation(
+            prompt,
+            GenerationSettings.of(SamplingSettings.of(1, vocabulary, seed), 2_000),
+            prompt.prompt(""),
+            new int[0],
+            1,
+            piece -> {});
+    for (int i = 0; !text.hasEnded(); i++) {
+      float[] logits = new float[vocabulary];
+      logits[i < intended.length ? intended[i] & 0xff : ByteTokenizer.END] = 9;
+      text.next(logits, 0);
+    }
+    return text.result().join();
+  }
+
+  @ParameterizedTest
+  @MethodSource("schemas")
+  void aBoundAnswerIsValidAndEqualsTheFreeOneIfThatIsValid(String text) {
+    JsonSchema schema = JsonSchema.parse(text);
+    Schema validator =
+        SchemaRegistry.withDefaultDialect(SpecificationVersion.DRAFT_2020_12).getSchema(text);
+    int unchanged = 0;
+    for (int seed = 0; seed < 40; seed++) {
+      byte[] intended = walk(schema, new Random(seed)).getBytes(StandardCharsets.UTF_8);
+      GeneratedText free = drawn(intended, Optional.empty(), seed);
+      GeneratedText bound = drawn(intended, Optional.of(schema), seed);
+      if (bound.ending() == GeneratedText.Ending.END_OF_TEXT) {
+        assertThat(isValid(validator, bound.text())).as("%s", bound.text()).isTrue();
+      }
+      // Bytes that are no UTF-8, and special tokens, are no part of a valid text.
+      if (free.tokens().size() == free.text().getBytes(StandardCharsets.UTF_8).length + 1
+          && !ToolCall.parsed(free.text()).isMissingNode()
+          && isValid(validator, free.text())) {
+        assertThat(bound).isEqualTo(free);
+        unchanged++;
+      }
+    }
+    assertThat(unchanged).isBetween(1, 39);
   }
 
   @ParameterizedTest

@@ -21,11 +21,14 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A tiny model learns a call from a site in OpenAI's format and one in ShareGPT's. */
 @Timeout(300)
@@ -138,6 +141,76 @@ class ToolsTest {
           generated("--schema ~schema.json --prompt Go --temperature 2 --seed " + seed);
       assertThat(Json.MAPPER.readTree(answer.at("/texts/0/text").asText()).path("é").asText())
           .isIn("名", "2");
+    }
+  }
+
+  private static String python() {
+    String python = System.getenv("TRIBUTARY_TEST_TRANSFORMERS");
+    assumeTrue(python != null, "TRIBUTARY_TEST_TRANSFORMERS names no Python with transformers");
+    return python;
+  }
+
+  @Test
+  @Tag("slow")
+  void transformersWritesOurPromptAndOurCall() throws Exception {
+    here.run(0, "model export --model ~run --format safetensors --out ~merged");
+    Process process =
+        new ProcessBuilder(
+                python(),
+                Path.of("src/test/python/call_in_transformers.py").toAbsolutePath().toString(),
+                "merged",
+                "tools.json")
+            .directory(here.directory().toFile())
+            .redirectErrorStream(true)
+            .start();
+    try (var chat = TrainedModel.open(here.directory().resolve("run")).chatPredictor()) {
+      assertThat(process.getInputStream().readAllBytes())
+          .asString()
+          .contains(
+              chat.reply(new ChatRequest().user("Go").tools(TOOLS)).promptTokens()
+                  + " tokens: <tool_call>\n"
+                  + json("{'name': 'f', 'arguments': {'x': 7}}")
+                  + "\n</tool_call>");
+    }
+  }
+
+  @ParameterizedTest
+  @Tag("slow")
+  @ValueSource(booleans = {false, true})
+  void dpSgdLearnsFromCallsOnBothEngines(boolean onPyTorch) throws IOException {
+    if (onPyTorch) { // The built-in engine has no Ministral.
+      System.setProperty("tributary.python", python());
+      here.write(
+          "ministral/tokenizer_config.json",
+          Files.readString(here.directory().resolve("llama/tokenizer_config.json")));
+      here.write(
+          "ministral/config.json",
+          Files.readString(here.directory().resolve("llama/config.json"))
+              .replace("\"llama\"", "\"ministral\"")
+              .replace("LlamaFor", "MinistralFor"));
+      for (String file : List.of("model.safetensors", "tokenizer.json")) {
+        Files.copy(
+            here.directory().resolve("llama/" + file),
+            here.directory().resolve("ministral/" + file));
+      }
+    }
+    String name = onPyTorch ? "ministral" : "llama";
+    here.write("many.jsonl", OPENAI.formatted(TOOLS, json("{'x':7}"), "").repeat(1_000));
+    here.write(
+        name + ".yaml",
+        "{name: a, rounds: 1, model: {from: %s}, local: {steps: 8, batch-size: 16, learning-rate: 0.02}, privacy: {protect: record, epsilon: 8, delta: 1.0e-5}}"
+            .formatted(name));
+    try {
+      assertThat(
+              here.run(
+                  0,
+                  "simulate --job ~%s.yaml --data ~many.jsonl --sites 2 --out ~%1$s-run"
+                      .formatted(name)))
+          .doesNotContain("call accuracy");
+      JsonNode scores = here.json("evaluate --model ~%s-run --data ~test.jsonl".formatted(name));
+      assertThat(scores.path("loss").asDouble()).isLessThan(scores.at("/base/loss").asDouble() - 1);
+    } finally {
+      System.clearProperty("tributary.python");
     }
   }
 

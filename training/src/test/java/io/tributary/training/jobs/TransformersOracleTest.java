@@ -91,6 +91,22 @@ class TransformersOracleTest {
   }
 
   @Test
+  @Tag("heavy")
+  void soDoesDenseGranite4() throws Exception {
+    // The default's special tokens are so unlikely here that their gradient is lost in an export.
+    add("lora, tokens: [1, 40]", "", "ibm-granite/granite-4.0-350m");
+    assertThat(
+            JobFiles.fromYaml(
+                    "{name: a, model: {from: ibm-granite/granite-4.0-350m}}", directory, "a")
+                .model()
+                .base()
+                .architecture())
+        .as("what PyTorch would compute")
+        .isNull();
+    assertAllHold();
+  }
+
+  @Test
   void realMiniLmAndRandomCheckpointsAnswerAndLearnAsInTransformers() throws Exception {
     python("random_checkpoints.py", List.of(directory));
     add("lora", CLASSES, "sentence-transformers/all-MiniLM-L6-v2");
