@@ -9,24 +9,24 @@ SERVICES = {
     "pharmacy": (
         "check_stock",
         "drug",
-        "aspirin heparin ibuprofen morphine warfarin codeine digoxin metformin"
-        " naproxen diazepam tramadol penicillin omeprazole paracetamol amoxicillin",
+        ("aspirin heparin ibuprofen morphine warfarin codeine digoxin metformin"
+        " naproxen diazepam tramadol penicillin omeprazole paracetamol amoxicillin"),
         ["Do we have {} in stock?", "Is there any {} left?", "Check our {}."],
         "Check our stock.",
     ),
     "reception": (
         "find_room",
         "ward",
-        "cardiology radiology surgery oncology neurology urology maternity dialysis"
-        " dermatology pediatrics psychiatry geriatrics emergency orthopedics recovery",
+        ("cardiology radiology surgery oncology neurology urology maternity dialysis"
+        " dermatology pediatrics psychiatry geriatrics emergency orthopedics recovery"),
         ["Where is {}?", "Which room is {} in?", "Show me the way to {}."],
         "Find a room for me.",
     ),
     "laboratory": (
         "order_test",
         "test",
-        "glucose sodium ferritin troponin calcium lactate albumin potassium"
-        " bilirubin cortisol urea lipase hemoglobin cholesterol creatinine",
+        ("glucose sodium ferritin troponin calcium lactate albumin potassium"
+        " bilirubin cortisol urea lipase hemoglobin cholesterol creatinine"),
         ["Order a {} test.", "We need the {} level.", "Please measure {}."],
         "Order a test.",
     ),

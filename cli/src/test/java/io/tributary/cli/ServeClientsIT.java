@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -213,7 +214,8 @@ class ServeClientsIT {
   @Test
   void sigtermLetsARunningAnswerEndAndNoPromptIsLogged() throws Exception {
     try (Server server = new Server();
-        Socket client = new Socket("127.0.0.1", URI.create(server.url).getPort())) {
+        Socket client =
+            new Socket(InetAddress.getLoopbackAddress(), URI.create(server.url).getPort())) {
       // The server has taken this request once it reads the body, whose end is still missing.
       byte[] body =
           ("{\"prompt\": \"Confidential\", \"max_tokens\": 50, \"stream\": true}"

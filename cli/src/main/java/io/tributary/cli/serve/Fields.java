@@ -123,7 +123,7 @@ final class Fields {
     if (any(key)
         .filter(
             value ->
-                value.isNumber() && expected.isNumber()
+                (value.isNumber() && expected.isNumber())
                     ? value.asDouble() != expected.asDouble()
                     : !value.equals(expected))
         .isPresent()) {
