@@ -9,6 +9,7 @@ import io.tributary.client.predict.internal.kinds.AskedModel;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.Json;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URI;
@@ -32,7 +33,7 @@ final class Served implements AutoCloseable {
     server =
         new ModelServer(
             AskedModel.at(ModelDirectory.at(model).path()),
-            new Access(new InetSocketAddress("127.0.0.1", 0), null, apiKey));
+            new Access(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), null, apiKey));
   }
 
   /** JSON is written with single quotes. Without a body, it is a GET. */
@@ -54,7 +55,7 @@ final class Served implements AutoCloseable {
 
   /** Sends a request, and leaves its answer unread. */
   Socket begin(String host, String path, String body) throws IOException {
-    Socket socket = new Socket("127.0.0.1", URI.create(server.url()).getPort());
+    Socket socket = new Socket(InetAddress.getLoopbackAddress(), URI.create(server.url()).getPort());
     socket
         .getOutputStream()
         .write(
