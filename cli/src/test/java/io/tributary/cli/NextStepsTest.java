@@ -47,7 +47,7 @@ class NextStepsTest {
   @Test
   void aJobThatIsSuspendedNeedsOnlyItsCoordinatorAndNoClone() throws IOException {
     List<String> lines = after("suspended", "model: {preset: gpt-tiny}\n");
-    assertThat(lines).hasSize(4).last().asString().contains("coordinator start --config");
+    assertThat(lines).hasSize(5).last().asString().contains("coordinator start --config");
   }
 
   @Test
@@ -63,9 +63,10 @@ class NextStepsTest {
   @Test
   void eachCommandThatComesNextIsOneThatThisProgramTakes() throws IOException {
     List<String> lines = after("completed", "model: {preset: gpt-tiny}\n");
-    assertThat(lines).hasSize(5).first().asString().contains("generate");
-    assertThat(lines.get(3)).contains("coordinator start").doesNotContain("--job");
-    assertThat(lines.get(4)).contains("job clone job ", "--name job-2 --from-head");
+    assertThat(lines).hasSize(6).first().asString().contains("generate");
+    assertThat(lines.get(1)).contains("serve --model");
+    assertThat(lines.get(4)).contains("coordinator start").doesNotContain("--job");
+    assertThat(lines.get(5)).contains("job clone job ", "--name job-2 --from-head");
     assertThat(after("completed", "model: {preset: bert-minilm}\n"))
         .hasSize(5)
         .first()

@@ -51,7 +51,7 @@ public final class StopSequences {
    * @param searched bytes at whose end no sequence is complete: looked at before
    * @return length of the text that stays, or -1 if there is no sequence in it
    */
-  int cut(byte[] text, int length, int searched) {
+  public int cut(byte[] text, int length, int searched) {
     for (int end = searched + 1; end <= length; end++) {
       int start = end;
       for (byte[] sequence : sequences) {
@@ -70,7 +70,7 @@ public final class StopSequences {
   }
 
   /** Bytes at the end of a text that may yet become a stop sequence. */
-  int held(byte[] text, int length) {
+  public int held(byte[] text, int length) {
     int held = 0;
     for (byte[] sequence : sequences) {
       for (int prefix = Math.min(sequence.length - 1, length); prefix > held; prefix--) {

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Continues a fixed batch of texts with a model. {@link DecodingLoop} lets texts come and go.
+ * Continues a fixed batch of texts with a model.
  *
  * <pre>
  *   prompts → TokenText → DecodingEngine → logits → TokenSampler or BeamSearch
@@ -122,13 +122,7 @@ public final class TextGenerator {
 
   /** Most tokens that the model reads at once. */
   public int positions() {
-    return positions(config);
-  }
-
-  static int positions(TextModelConfig config) {
-    return config instanceof TransformerConfig tuned && tuned.base() != null
-        ? FineTunedDecoder.positions(tuned)
-        : config.contextLength();
+    return FineTunedDecoder.positions(config);
   }
 
   /** Gets texts while they grow. */

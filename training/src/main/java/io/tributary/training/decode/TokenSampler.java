@@ -4,6 +4,8 @@ import io.tributary.common.random.CounterRandom;
 import io.tributary.training.decode.TokenChoice.SamplingSettings;
 import java.util.Arrays;
 import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 
 /** Draws one sequence's tokens from logits. Ties go to the lower token. */
 public final class TokenSampler {
@@ -27,6 +29,24 @@ public final class TokenSampler {
   }
 
   /**
+   * Starts a sequence whose random stream follows from the seed and the prompt.
+   *
+   * @param occurrence from 1; the same seed and prompt give another text for each
+   */
+  public TokenSampler(SamplingSettings settings, int[] prompt, int tokens, int occurrence) {
+    this(
+        settings,
+        prompt,
+        tokens,
+        new CounterRandom(
+            CounterRandom.deriveSeed(
+                settings.seed(),
+                LongStream.concat(IntStream.of(prompt).asLongStream(), LongStream.of(occurrence))
+                    .toArray()),
+            "sampling"));
+  }
+
+  /**
    * Draws one token and remembers it.
    *
    * @param logits values of all tokens from index {@code from}
@@ -39,7 +59,7 @@ public final class TokenSampler {
    * The same among the allowed tokens; {@link TokenText#NO_TOKEN} if there is none. Asking about
    * all of them is slow, so it first draws as usual, and mostly that token is allowed.
    */
-  int draw(float[] logits, int from, IntPredicate allowed) {
+  public int draw(float[] logits, int from, IntPredicate allowed) {
     seen.penalise(logits, from, row);
     int token = drawFromRow();
     if (!allowed.test(token)) {

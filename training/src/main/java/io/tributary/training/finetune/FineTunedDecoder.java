@@ -1,6 +1,7 @@
 package io.tributary.training.finetune;
 
 import io.tributary.common.model.ModelTensors;
+import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.backend.BackendKind;
 import io.tributary.training.backend.KeyValueCache;
@@ -64,7 +65,13 @@ public final class FineTunedDecoder implements DecodingEngine {
    * The context of generation: the base's whole one, unless the job has trained the embeddings of a
    * shorter one.
    */
-  public static int positions(TransformerConfig config) {
+  public static int positions(TextModelConfig config) {
+    return config instanceof TransformerConfig tuned && tuned.base() != null
+        ? positionsOfBase(tuned)
+        : config.contextLength();
+  }
+
+  private static int positionsOfBase(TransformerConfig config) {
     if (config.base().architecture() != null) {
       return config.base().architecture().positions();
     }

@@ -1,6 +1,9 @@
-package io.tributary.training.decode;
+package io.tributary.training.decode.internal;
 
+import io.tributary.training.decode.GeneratedText;
 import io.tributary.training.decode.GeneratedText.Ending;
+import io.tributary.training.decode.GenerationSettings;
+import io.tributary.training.decode.TokenText;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharsetDecoder;
@@ -13,7 +16,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** One text while it grows: its tokens, its bytes, and whether it has ended. */
-final class GrowingText {
+public final class GrowingText {
   private final TokenText vocabulary;
   private final TokenText.Reader reader;
   private final GenerationSettings settings;
@@ -22,7 +25,7 @@ final class GrowingText {
   private int length;
   private Ending ending;
 
-  GrowingText(TokenText vocabulary, GenerationSettings settings, int[] prompt) {
+  public GrowingText(TokenText vocabulary, GenerationSettings settings, int[] prompt) {
     this.vocabulary = vocabulary;
     this.reader = vocabulary.read(prompt);
     this.settings = settings;
@@ -41,7 +44,7 @@ final class GrowingText {
   }
 
   /** This text with one more token; this one stays as it is. */
-  GrowingText with(int token) {
+  public GrowingText with(int token) {
     GrowingText longer = new GrowingText(this);
     longer.append(token);
     return longer;
@@ -89,11 +92,11 @@ final class GrowingText {
   }
 
   /** Why it ended; empty while it may go on. */
-  Optional<Ending> ending() {
+  public Optional<Ending> ending() {
     return Optional.ofNullable(ending);
   }
 
-  int tokenCount() {
+  public int tokenCount() {
     return tokens.size();
   }
 
@@ -108,7 +111,7 @@ final class GrowingText {
   }
 
   /** The finished text. */
-  GeneratedText finished() {
+  public GeneratedText finished() {
     if (ending == null) {
       throw new IllegalStateException("the text has not ended");
     }

@@ -1,14 +1,20 @@
-package io.tributary.training.decode;
+package io.tributary.training.decode.internal;
 
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.runtime.Daemons;
+import io.tributary.training.decode.DecodingEngines;
+import io.tributary.training.decode.GeneratedText;
+import io.tributary.training.decode.GenerationSettings;
+import io.tributary.training.decode.TextGenerator;
+import io.tributary.training.decode.TokenText;
 import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.DecodedModel;
 import io.tributary.training.engine.DecodingEngine;
 import io.tributary.training.engine.KeptEngine;
 import io.tributary.training.engine.RunningBatch;
+import io.tributary.training.finetune.FineTunedDecoder;
 import io.tributary.training.finetune.PrefixCachedBatch;
 import io.tributary.training.torch.LocalTorch;
 import java.util.ArrayDeque;
@@ -57,7 +63,7 @@ public final class DecodingLoop implements AutoCloseable {
     this.config = config;
     this.parameters = parameters;
     this.cached = cached;
-    this.positions = TextGenerator.positions(config);
+    this.positions = FineTunedDecoder.positions(config);
     this.forBeams = new KeptEngine(engines());
     thread.execute(() -> ComputeThreads.useOnThisThread(threads));
   }

@@ -1,9 +1,9 @@
-package io.tributary.training.decode;
+package io.tributary.training.decode.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tributary.training.decode.GrowingText.CharacterStream;
+import io.tributary.training.decode.internal.GrowingText.CharacterStream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;

@@ -1,4 +1,4 @@
-package io.tributary.training.decode;
+package io.tributary.training.decode.internal;
 
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TextModelConfig;

@@ -1,4 +1,4 @@
-package io.tributary.training.decode;
+package io.tributary.training.decode.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
@@ -7,8 +7,10 @@ import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.training.decode.DecodingEngines;
 import io.tributary.training.engine.DecodingEngine;
 import io.tributary.training.engine.RunningBatch;
+import io.tributary.training.finetune.FineTunedDecoder;
 import io.tributary.training.finetune.PrefixCachedBatch;
 import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.pretrained.TinyCheckpoints;
@@ -102,7 +104,7 @@ class RunningBatchTest {
   private static void play(
       TextModelConfig config, float[] parameters, RunningBatch batch, long maxBytes) {
     SplittableRandom random = new SplittableRandom(1);
-    int positions = TextGenerator.positions(config);
+    int positions = FineTunedDecoder.positions(config);
     List<Scripted> texts = new ArrayList<>();
     while (texts.size() < 40 || !texts.stream().allMatch(Scripted::hasEnded)) {
       if (texts.size() < 40 && random.nextInt(3) == 0) {

@@ -1,14 +1,15 @@
-package io.tributary.training.decode;
+package io.tributary.training.decode.internal;
 
-import io.tributary.common.random.CounterRandom;
-import io.tributary.training.decode.GrowingText.CharacterStream;
+import io.tributary.training.decode.GeneratedText;
+import io.tributary.training.decode.GenerationSettings;
 import io.tributary.training.decode.TokenChoice.SamplingSettings;
+import io.tributary.training.decode.TokenSampler;
+import io.tributary.training.decode.TokenText;
+import io.tributary.training.decode.internal.GrowingText.CharacterStream;
 import io.tributary.training.engine.DecodingEngine;
 import io.tributary.training.engine.RunningBatch;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.stream.IntStream;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.NullMarked;
 
 /** One text while its tokens are drawn. Only its {@link #result} is safe on any thread. */
@@ -41,18 +42,11 @@ public final class Continuation implements RunningBatch.Text {
       int occurrence,
       Consumer<String> pieces) {
     SamplingSettings sampling = (SamplingSettings) settings.choice();
-    long[] parts =
-        LongStream.concat(IntStream.of(prompt).asLongStream(), LongStream.of(occurrence)).toArray();
     this.prompt = prompt;
     this.source = source;
     this.maxTokens = Math.min(settings.maxTokens(), settings.maxBytes());
     this.text = new GrowingText(vocabulary, settings, prompt);
-    this.sampler =
-        new TokenSampler(
-            sampling,
-            prompt,
-            vocabulary.tokens(),
-            new CounterRandom(CounterRandom.deriveSeed(sampling.seed(), parts), "sampling"));
+    this.sampler = new TokenSampler(sampling, prompt, vocabulary.tokens(), occurrence);
     this.pieces = pieces;
   }
 
