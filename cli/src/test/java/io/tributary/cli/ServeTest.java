@@ -118,6 +118,8 @@ class ServeTest {
     assertThat(
             events.get(events.size() - 1).at("/usage/prompt_tokens_details/cached_tokens").asInt())
         .isEqualTo(whole.at("/usage/prompt_tokens").asInt() - 1);
+    assertThat(served.json(200, "/predict", asking("Hello", "'id':1")).path("note").asText())
+        .endsWith("has not read id");
     assertThat(served.json(200, "/predict", asking("Hello", "'id':1")).path("prediction").asText())
         .isEqualTo(expected);
     try (ChatPredictor chat = TrainedModel.open(model).chatPredictor()) {

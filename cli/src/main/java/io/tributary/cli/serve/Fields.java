@@ -1,6 +1,7 @@
 package io.tributary.cli.serve;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.client.predict.ChatRequest;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
@@ -8,6 +9,7 @@ import io.tributary.common.store.Json;
 import io.tributary.training.chat.ToolCall;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
@@ -147,6 +149,20 @@ final class Fields {
             throw ApiException.unsupported(path(key), "leave it out");
           }
         });
+  }
+
+  /** Adds the keys that were not read to the note of a row's answer. */
+  ObjectNode noteOthers(ObjectNode answer) {
+    List<String> others =
+        object.propertyStream().map(Map.Entry::getKey).filter(key -> !read.contains(key)).toList();
+    String note = answer.path("note").asText();
+    return others.isEmpty()
+        ? answer
+        : answer.put(
+            "note",
+            (note.isEmpty() ? "" : note + "; ")
+                + "the model has not read "
+                + OneLine.of(String.join(", ", others), 200));
   }
 
   /** Names the key in the error of the Java call that takes its value. */

@@ -124,7 +124,16 @@ public final class ModelServer implements AutoCloseable {
     }
     switch (path.startsWith("/v1/models/") ? "/v1/models/NAME" : path) {
       case "/health" -> get(exchange, Map.of("status", "ok"));
-      case "/form" -> get(exchange, Map.of("name", name, "trial", form));
+      case "/form" ->
+          get(
+              exchange,
+              Map.of(
+                  "name",
+                  name,
+                  "trial",
+                  form,
+                  "pairs",
+                  model instanceof ServedPredictor reader && reader.mayReadPairs()));
       case "/v1/models" -> get(exchange, Map.of("object", "list", "data", List.of(described())));
       case "/v1/models/NAME" -> get(exchange, described());
       case "/metrics" -> metrics(exchange);
@@ -155,7 +164,7 @@ public final class ModelServer implements AutoCloseable {
     List<JsonNode> rows = body.isArray() ? body.valueStream().toList() : List.of(body);
     if (rows.size() > MAX_ROWS || !rows.stream().allMatch(JsonNode::isObject)) {
       throw ApiException.invalid(
-          "the body", "must be a JSON object, or a list of at most " + MAX_ROWS);
+          "the body", "must be a JSON object, or a list of at most " + MAX_ROWS + " objects");
     }
     AtomicBoolean left = new AtomicBoolean();
     exchange.whenLeft(() -> left.set(true));
@@ -169,8 +178,7 @@ public final class ModelServer implements AutoCloseable {
               rows.subList(first, Math.min(rows.size(), first + ROWS_AT_ONCE)), exchange));
     }
     if (body.isObject() && answers.get(0).path("prediction").isNull()) {
-      throw new ApiException(
-          400, "unanswered", "the model has no answer: " + answers.get(0).path("note").asText());
+      throw new ApiException(400, "unanswered", answers.get(0).path("note").asText());
     }
     exchange.send(200, "application/json", Json.of(body.isArray() ? answers : answers.get(0)));
   }
@@ -204,8 +212,7 @@ public final class ModelServer implements AutoCloseable {
   private static void requireMethod(Exchange exchange, String method) {
     if (!exchange.method().equals(method)) {
       exchange.set("Allow", method);
-      throw new ApiException(
-          405, "method_not_allowed", "only " + method + " is known for this path");
+      throw new ApiException(405, "method_not_allowed", "this path takes only " + method);
     }
   }
 
@@ -241,7 +248,8 @@ public final class ModelServer implements AutoCloseable {
     } catch (Exchange.TooLargeException e) {
       throw new ApiException(413, null, "request_too_large", e.getMessage());
     } catch (JsonProcessingException e) {
-      throw ApiException.invalid("the body", "is no JSON: " + OneLine.of(e.getOriginalMessage()));
+      throw ApiException.invalid(
+          "the body", "is not valid JSON:  " + OneLine.of(e.getOriginalMessage()));
     } catch (IOException | UncheckedIOException | CancellationException left) {
       count(CLIENT_LEFT);
     }

@@ -127,8 +127,14 @@ final class ServeCommand extends Verb {
     if (!address.getAddress().isLoopbackAddress()) {
       Usage.require(
           apiKey != null,
-          "other machines can reach %s: set %s to a secret that they must send"
-              .formatted(host, KEY_VARIABLE));
+          "other machines can reach %s: set %s to a secret of at least %d characters that they must send%s"
+              .formatted(
+                  host,
+                  KEY_VARIABLE,
+                  MIN_KEY_LENGTH,
+                  certificate != null || noTls
+                      ? ""
+                      : ", and give --certificate and --key, or decline TLS by --no-tls"));
       Usage.require(
           certificate != null || noTls,
           "other machines can reach %s: give --certificate and --key, or decline TLS by --no-tls"

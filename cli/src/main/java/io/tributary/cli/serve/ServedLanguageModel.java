@@ -70,9 +70,9 @@ final class ServedLanguageModel implements ServedModel {
     List<Supplier<ObjectNode>> answers = new ArrayList<>();
     for (JsonNode row : rows) {
       try {
-        ChatStream answer =
-            start(requestOf(new Fields(row, "")).maxTokens(predictedTokens), exchange);
-        answers.add(() -> fields(count(answer.reply()), row.hasNonNull("tools")));
+        Fields keys = new Fields(row, "");
+        ChatStream answer = start(requestOf(keys).maxTokens(predictedTokens), exchange);
+        answers.add(() -> keys.noteOthers(fields(count(answer.reply()), row.hasNonNull("tools"))));
       } catch (ApiException | UserErrorException e) {
         answers.add(
             () -> AnswerFields.of(new Prediction.Unanswered(String.valueOf(e.getMessage())), ""));
@@ -118,7 +118,9 @@ final class ServedLanguageModel implements ServedModel {
   void measure(Metrics into) {
     into.counter("serve.prompt.tokens", "Tokens of the answered prompts.", promptTokens.sum());
     into.counter(
-        "serve.cached.tokens", "Those of them that were in the cache.", cachedTokens.sum());
+        "serve.cached.tokens",
+        "Tokens of the answered prompts that were in the cache.",
+        cachedTokens.sum());
     into.counter("serve.answer.tokens", "Tokens of the finished answers.", answerTokens.sum());
   }
 

@@ -44,6 +44,10 @@ final class ServedPredictor implements ServedModel {
     var unused = predictor(inputOf(Json.MAPPER.createObjectNode())); // a failure shows at the start
   }
 
+  boolean mayReadPairs() {
+    return mayReadPairs && form.fields().size() == 1;
+  }
+
   /** A checkpoint does not say whether it reads pairs, so each row does. */
   private Input inputOf(JsonNode row) {
     return switch (form.kind()) {
@@ -75,13 +79,20 @@ final class ServedPredictor implements ServedModel {
                 });
   }
 
-  private static Object valueOf(Input input, JsonNode row) {
-    Fields fields = new Fields(row, "");
+  private Object valueOf(Input input, JsonNode row, Fields fields) {
     List<String> pair = pairIn(row).orElse(PAIR);
     return switch (input) {
       case ROW -> Json.MAPPER.convertValue(row, Map.class);
       case IMAGE -> image(fields.required(Trial.IMAGE, Fields::text));
-      case TEXT -> fields.required(Trial.TEXT, Fields::text);
+      case TEXT ->
+          mayReadPairs
+              ? fields
+                  .text(Trial.TEXT)
+                  .orElseThrow(
+                      () ->
+                          ApiException.invalid(
+                              Trial.TEXT, "is missing: add it, or first and second for a pair"))
+              : fields.required(Trial.TEXT, Fields::text);
       case PAIR ->
           new TextPair(
               fields.required(pair.get(0), Fields::text),
@@ -101,11 +112,12 @@ final class ServedPredictor implements ServedModel {
   @Override
   public List<ObjectNode> predict(List<JsonNode> rows, Exchange exchange) {
     ObjectNode[] answers = new ObjectNode[rows.size()];
+    List<Fields> keys = rows.stream().map(row -> new Fields(row, "")).toList();
     Map<Input, Map<Integer, Object>> readable = new EnumMap<>(Input.class);
     for (int i = 0; i < rows.size(); i++) {
       try {
         Input input = inputOf(rows.get(i));
-        Object value = valueOf(input, rows.get(i));
+        Object value = valueOf(input, rows.get(i), keys.get(i));
         readable.computeIfAbsent(input, any -> new LinkedHashMap<>()).put(i, value);
       } catch (ApiException e) {
         answers[i] = AnswerFields.of(new Prediction.Unanswered(String.valueOf(e.getMessage())), "");
@@ -116,9 +128,11 @@ final class ServedPredictor implements ServedModel {
           Iterator<Prediction> found =
               predictor(input).predictAll(List.copyOf(values.values())).iterator();
           values.forEach(
-              (i, value) ->
-                  answers[i] =
-                      AnswerFields.of(found.next(), value instanceof String text ? text : ""));
+              (i, value) -> {
+                ObjectNode answer =
+                    AnswerFields.of(found.next(), value instanceof String text ? text : "");
+                answers[i] = input == Input.ROW ? answer : keys.get(i).noteOthers(answer);
+              });
         });
     return List.of(answers);
   }

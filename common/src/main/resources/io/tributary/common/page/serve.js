@@ -1,11 +1,14 @@
 // The page of `tributary serve`: the coordinator's form, in front of /predict.
 import {reason} from './api.js';
 import {$, el, say} from './dom.js';
+import {control} from './fields.js';
 import {trialSection} from './trial.js';
 
 const PROBABILITY = 'probability of ';
 const MOST_CLASSES = 10;
 const key = /** @type {HTMLInputElement} */ ($('#enter input'));
+const system = control({key: 'system', label: 'System message', type: 'long-text', optional: true, hint: 'Use the one that the model was trained with.'});
+const SECOND_TEXT = {key: 'second', label: 'Second text', type: 'long-text', optional: true, hint: 'Only for a model of pairs, such as a reranker.'};
 
 /**
  * @param {string} path
@@ -27,7 +30,9 @@ async function call(path, body) {
  */
 async function ask(kind, {values, history}) {
   const earlier = history.flatMap(turn => [{role: 'user', content: turn.question}, {role: 'assistant', content: turn.answer}]);
-  const {prediction, note, ...others} = await call('predict', kind === 'chat' ? {messages: [...earlier, {role: 'user', content: values.text}]} : values);
+  const opening = system.read() ? [{role: 'system', content: system.read()}] : [];
+  const row = kind === 'text' && 'text' in values ? (values.second ? {first: values.text, second: values.second} : {text: values.text}) : values;
+  const {prediction, note, ...others} = await call('predict', kind === 'chat' ? {messages: [...opening, ...earlier, {role: 'user', content: values.text}]} : row);
   if (kind === 'entities') {
     const scores = prediction.map((/** @type {{text: string, label: string, score: number}} */ found) => ({label: `${found.text} (${found.label})`, probability: found.score}));
     return {text: scores.length + (scores.length === 1 ? ' entity' : ' entities'), scores, note};
@@ -39,9 +44,10 @@ async function ask(kind, {values, history}) {
 
 async function show() {
   try {
-    const {name, trial} = await call('form');
+    const {name, trial, pairs} = await call('form');
+    if (pairs) trial.fields.push(SECOND_TEXT);
     say($('#problem'), '');
-    $('#model').replaceChildren(el('h1', {}, name), trialSection(trial, question => ask(trial.kind, question), 'this server, which logs none of it'));
+    $('#model').replaceChildren(el('h1', {}, name), trial.kind === 'chat' ? system.element : '', trialSection(trial, question => ask(trial.kind, question), 'this server, which logs none of it'));
   } catch (error) {
     say($('#problem'), reason(error));
   }

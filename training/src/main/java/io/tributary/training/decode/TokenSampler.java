@@ -52,26 +52,31 @@ public final class TokenSampler {
    * @param logits values of all tokens from index {@code from}
    */
   int draw(float[] logits, int from) {
-    return draw(logits, from, token -> true);
+    return draw(logits, from, token -> true, token -> false);
   }
 
   /**
    * The same among the allowed tokens; {@link TokenText#NO_TOKEN} if there is none. Asking about
    * all of them is slow, so it first draws as usual, and mostly that token is allowed.
+   *
+   * @param filler tokens that stand in for a forbidden one only if no other can
    */
-  public int draw(float[] logits, int from, IntPredicate allowed) {
+  public int draw(float[] logits, int from, IntPredicate allowed, IntPredicate filler) {
     seen.penalise(logits, from, row);
     int token = drawFromRow();
     if (!allowed.test(token)) {
-      boolean any = false;
+      int left = 0;
       for (int other = 0; other < row.length; other++) {
         row[other] = allowed.test(other) ? row[other] : Float.NEGATIVE_INFINITY;
-        any |= row[other] > Float.NEGATIVE_INFINITY;
+        left += row[other] > Float.NEGATIVE_INFINITY ? 1 : 0;
       }
-      if (!any) {
+      if (left == 0) {
         return TokenText.NO_TOKEN;
       }
-      token = drawFromRow();
+      for (token = drawFromRow(); left > 1 && filler.test(token); left--) {
+        row[token] = Float.NEGATIVE_INFINITY;
+        token = drawFromRow();
+      }
     }
     seen.add(token);
     return token;

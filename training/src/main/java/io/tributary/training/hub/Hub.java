@@ -162,8 +162,7 @@ public final class Hub {
     try {
       return request.of(revision == null ? "main" : revision);
     } catch (HubException e) {
-      // Few models have no owner, so such a name is more often that of a missing run.
-      String hint = name.contains("/") ? "" : ". If you meant a directory, none has that name here";
+      String hint = ". If you meant a directory, none has that name here";
       throw UserErrorException.failed(failed + e.getMessage() + hint, e);
     } catch (IOException e) {
       throw UserErrorException.failed(

@@ -89,7 +89,7 @@ public final class Continuation implements RunningBatch.Text {
     if (hasEnded()) {
       return DecodingEngine.IDLE;
     }
-    int token = sampler.draw(logits, from, text::allows);
+    int token = sampler.draw(logits, from, text::allows, text::isBlank);
     if (token == TokenText.NO_TOKEN) {
       text.cutOff();
     } else {

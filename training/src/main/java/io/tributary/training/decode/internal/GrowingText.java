@@ -78,6 +78,12 @@ public final class GrowingText {
     return reader.allows(token);
   }
 
+  /** JSON allows spaces almost anywhere, so a model that wants prose would write only those. */
+  boolean isBlank(int token) {
+    return !vocabulary.endsText(token)
+        && new String(reader.copy().next(token), StandardCharsets.UTF_8).isBlank();
+  }
+
   /** Ends a text that no token may continue. */
   void cutOff() {
     ending = Ending.LENGTH;
