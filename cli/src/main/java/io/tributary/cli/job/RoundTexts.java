@@ -86,7 +86,7 @@ final class RoundTexts {
     for (Round round : result.rounds()) {
       out.println(table.row(round));
       dropped(round.sitesThatAre("dropped"));
-      if (round.isEvaluated() && round.all().loss() == null) {
+      if (round.isEvaluated() && round.recorded().loss() == null) {
         whyNoLoss(round);
       }
     }

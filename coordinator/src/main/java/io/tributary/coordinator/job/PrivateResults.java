@@ -4,6 +4,7 @@ import static java.util.function.Predicate.not;
 
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
+import io.tributary.common.job.internal.Measure;
 import io.tributary.common.job.internal.PrivateScore;
 import io.tributary.common.model.KebabCase;
 import io.tributary.common.privacy.Accountant;
@@ -28,6 +29,9 @@ import org.jspecify.annotations.Nullable;
 public final class PrivateResults {
   private static final double Z = 1.959963984540054;
   private static final MathContext UPWARDS = new MathContext(4, RoundingMode.CEILING);
+
+  /** In nats. */
+  private static final double MAX_SHOWN_MARGIN = 1;
 
   private PrivateResults() {}
 
@@ -184,19 +188,45 @@ public final class PrivateResults {
             "The loss is capped at %.2f for each record, so it can look better than a plain job's.",
             PrivateScore.maxLoss(job)));
     caveats.add(margin(job, newest).orElse("It has noise, most of all at small sites."));
+    if (newest.map(RoundRecord::heldOut).filter(scored -> isMostlyNoise(job, scored)).isPresent()) {
+      caveats.add("The losses of single rounds are mostly noise, so only CSV and JSON have them.");
+    }
     caveats.add("For exact scores, run `tributary evaluate` on data of your own.");
     return caveats;
   }
 
+  /** Where the score is a loss too, its interval says this. */
   private static Optional<String> margin(JobSpec job, Optional<RoundRecord> newest) {
     return newest
         .map(RoundRecord::heldOut)
         .filter(scored -> scored.privacy() != null)
-        .map(scored -> noiseOfLoss(job, scored));
+        .filter(
+            scored ->
+                scored.privacy().value() == null
+                    || PrivateScore.of(job) != PrivateScore.CAPPED_LOSS)
+        .map(
+            scored ->
+                String.format(
+                    Locale.ROOT,
+                    "Noise gives each loss a 95%% margin of about %.3f. A higher data.held-out-share narrows it.",
+                    marginOfLoss(job, reporting(scored), scored.exampleCount())));
+  }
+
+  /** Whether the noise of a round's loss could pass for all that a job learns. */
+  public static boolean isMostlyNoise(JobSpec job, RoundRecord.HeldOut scored) {
+    return isMostlyNoise(job, reporting(scored), scored.exampleCount());
+  }
+
+  public static boolean isMostlyNoise(JobSpec job, long sites, long records) {
+    return Measure.isNoisy(job) && marginOfLoss(job, sites, records) > MAX_SHOWN_MARGIN;
+  }
+
+  private static long reporting(RoundRecord.HeldOut scored) {
+    return scored.sites().stream().filter(site -> site.loss() != null).count();
   }
 
   /** A site's budget may make it add somewhat more than the job needs. */
-  private static String noiseOfLoss(JobSpec job, RoundRecord.HeldOut scored) {
+  private static double marginOfLoss(JobSpec job, long sites, long records) {
     double sigma =
         Accountant.leastNoise(
                 job.privacy().epsilon(),
@@ -204,10 +234,6 @@ public final class PrivateResults {
                 1,
                 2L * RoundProgram.of(job).maxEvaluations())
             .orElse(Accountant.MAX_NOISE);
-    double sites = (double) scored.sites().stream().filter(site -> site.loss() != null).count();
-    return String.format(
-        Locale.ROOT,
-        "Noise gives each loss a 95%% margin of about %.3f. A higher data.held-out-share narrows it.",
-        Z * sigma * PrivateScore.maxLoss(job) * Math.sqrt(sites) / scored.exampleCount());
+    return Z * sigma * PrivateScore.maxLoss(job) * Math.sqrt((double) sites) / (double) records;
   }
 }

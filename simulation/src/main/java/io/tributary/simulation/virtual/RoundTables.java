@@ -139,7 +139,7 @@ final class RoundTables {
       for (String column : columns) {
         values.add(CsvCells.text(cells.findPath(column).asText("")));
       }
-      more.forEach(measure -> values.add(Objects.toString(round.all().value(measure), "")));
+      more.forEach(measure -> values.add(Objects.toString(round.recorded().value(measure), "")));
       printer.printRecord(values);
     }
     append(csv, row.toString());

@@ -29,6 +29,10 @@ public record Scored(
     @Nullable String reason) {
   public static final Scored NOTHING = new Scored(null, null, null, null, null, Map.of(), null);
 
+  public Scored withLoss(@Nullable Double other) {
+    return new Scored(examples, other, trainingLoss, scores, answers, noisy, reason);
+  }
+
   public Optional<Measured> get(Measure measure) {
     return Optional.ofNullable(measure.in(this));
   }

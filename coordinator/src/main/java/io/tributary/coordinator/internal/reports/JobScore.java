@@ -111,7 +111,7 @@ public record JobScore(
                     // Programs read the name, so that of tokens stays "accuracy".
                     main == Measure.ACCURACY ? "accuracy" : main.head(job),
                     kept.all().value(main),
-                    kept.all().loss(),
+                    kept.recorded().loss(),
                     job.protectsRecords(),
                     caveat(kept, main)));
   }

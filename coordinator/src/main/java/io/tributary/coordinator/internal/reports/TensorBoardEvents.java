@@ -67,7 +67,7 @@ final class TensorBoardEvents {
             measure == Measure.TRAINING_LOSS
                 ? "training/loss"
                 : "held-out/" + KebabCase.of(measure),
-            round.all().value(measure));
+            round.recorded().value(measure));
       }
       scalar.accept("round/updates", round.updates());
       scalar.accept("round/bytes-up", record.bytesUp());

@@ -9,6 +9,7 @@ import io.tributary.common.model.KebabCase;
 import io.tributary.common.store.Json;
 import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.coordinator.job.AnswerShares;
+import io.tributary.coordinator.job.PrivateResults;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.job.ShownRound;
 import java.util.EnumMap;
@@ -68,8 +69,23 @@ public record Round(JobSpec job, RoundRecord record, @Nullable Double seconds) {
     return sitesThatAre("folded").size();
   }
 
-  /** Returns the evaluation at all sites together, or on the test set. */
+  /**
+   * Returns the evaluation at all sites together, or on the test set, for people. A private job's
+   * last score may be a more exact measurement of its loss, and then stands for it.
+   */
   public Scored all() {
+    Scored all = recorded();
+    Double exacter = all.value(Measure.CAPPED_LOSS);
+    if (exacter != null) {
+      return all.withLoss(ShownLoss.of(job, exacter));
+    }
+    return isEvaluated() && PrivateResults.isMostlyNoise(job, record.heldOut())
+        ? all.withLoss(null)
+        : all;
+  }
+
+  /** The same for programs, which also get a loss that is mostly noise. */
+  public Scored recorded() {
     RoundRecord.HeldOut held = record.heldOut();
     return held == null
         ? new Scored(null, null, trainingLoss(record.sites()), null, null, Map.of(), null)
@@ -106,15 +122,25 @@ public record Round(JobSpec job, RoundRecord record, @Nullable Double seconds) {
   /** Returns the record for programs, with every score by its name. */
   public Map<String, Object> fields() {
     Map<String, Object> fields = Json.fields(record);
-    fields.put("metrics", all().metrics());
+    fields.put("metrics", recorded().metrics());
     Map<String, Object> sites = new LinkedHashMap<>();
-    bySite().forEach((site, own) -> sites.put(site, own.metrics()));
+    recordedBySite().forEach((site, own) -> sites.put(site, own.metrics()));
     fields.put("siteMetrics", sites);
     return fields;
   }
 
   /** Returns the evaluation at each site that was asked. */
   public Map<String, Scored> bySite() {
+    Map<String, Scored> sites = recordedBySite();
+    sites.replaceAll(
+        (site, own) ->
+            own.examples() != null && PrivateResults.isMostlyNoise(job, 1, own.examples())
+                ? own.withLoss(null)
+                : own);
+    return sites;
+  }
+
+  private Map<String, Scored> recordedBySite() {
     Map<String, List<RoundRecord.Site>> trained =
         record.sites().stream().collect(Collectors.groupingBy(RoundRecord.Site::site));
     Map<String, Scored> sites = new LinkedHashMap<>();
