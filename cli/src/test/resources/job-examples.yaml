@@ -156,6 +156,10 @@ local.optimizer:
   local: {optimizer: sgd, learning-rate: 0.1, steps: 10}
 local.proximal-mu:
   local: {learning-rate: 0.002, steps: 50, proximal-mu: 0.01}
+local.sample-rate:
+  model: {from: gpt2}
+  local: {sample-rate: 0.1}
+  privacy: {protect: record, epsilon: 8, delta: 1.0e-5}
 local.site-steps:
   local: {learning-rate: 0.002, steps: 50, site-steps: {least: 10, most: 100}}
 local.site-steps.least:

@@ -2,6 +2,7 @@ package io.tributary.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.within;
 
 import io.tributary.client.data.DataSource;
 import io.tributary.client.train.EvaluationTask;
@@ -128,9 +129,11 @@ class PrivateFineTuningTest {
   @Test
   void aLanguageModelsRateFallsWithEpsilonDownToAFloor() throws IOException {
     for (var rate : Map.of(50.0, 0.02, 8.0, 0.02, 2.0, 0.01, 0.1, 0.007).entrySet()) {
-      JobSpec job =
-          job("", "privacy: {protect: record, delta: 1.0e-5, epsilon: " + rate.getKey() + "}");
-      assertThat(job.local().learningRate()).isEqualTo(rate.getValue());
+      String privacy = "privacy: {protect: record, delta: 1.0e-5, epsilon: " + rate.getKey() + "}";
+      JobSpec job = job("", privacy);
+      assertThat(job("", "defaults: 0.4.0, " + privacy).local().learningRate())
+          .isEqualTo(rate.getValue());
+      assertThat(job.local().learningRate()).isCloseTo(0.7 * rate.getValue(), within(1e-9));
       assertThat(job.model().tuning().freezesA()).isTrue();
     }
   }
@@ -179,8 +182,14 @@ class PrivateFineTuningTest {
   }
 
   @Test
-  void onlyANoisyHeadCanShareItsNoise() {
-    assertThatThrownBy(() -> job("", "privacy: {" + DP_SGD + ", masked: true, shared-noise: true}"))
+  void localStepsCannotShareTheirNoise() {
+    assertThatThrownBy(
+            () ->
+                job(
+                    "",
+                    "local: {steps: 4}, privacy: {"
+                        + DP_SGD
+                        + ", masked: true, shared-noise: true}"))
         .hasMessageContaining("local steps cannot share their noise");
     assertThatThrownBy(
             () -> job("", "data: {classes: [a, b]}, privacy: {" + DP_SGD + ", shared-noise: true}"))
@@ -196,8 +205,10 @@ class PrivateFineTuningTest {
 
   @Test
   void aLanguageModelsSitesAreToldHowManyRecordsExactAnswersNeed() throws IOException {
-    JobSpec job = job("", "privacy: {protect: record, epsilon: 8, delta: 1.0e-5}");
-    JobSpec stricter = job("", "privacy: {protect: record, epsilon: 3, delta: 1.0e-5}");
+    JobSpec job =
+        job("", "local: {steps: 4}, privacy: {protect: record, epsilon: 8, delta: 1.0e-5}");
+    JobSpec stricter =
+        job("", "local: {steps: 4}, privacy: {protect: record, epsilon: 3, delta: 1.0e-5}");
 
     assertThat(PrivateOutlook.warning(job, List.of(1L, 300L)).orElseThrow())
         .contains("about 1,000 records", "largest site has only 300")

@@ -21,6 +21,7 @@ import io.tributary.client.internal.task.TaskAdmission;
 import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.audit.Audit;
+import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.common.store.CrashMoment;
@@ -347,6 +348,13 @@ public final class ClientCore {
       doing = trains ? ClientStatus.Doing.TRAINING : ClientStatus.Doing.EVALUATING;
       done = task.get().done;
       total = task.get().total;
+      if (trains
+          && total > 0
+          && tasks.lastTerms().filter(terms -> JointSteps.areIn(terms.job())).isPresent()) {
+        // A status counts steps, and a joint step reports records.
+        done /= total;
+        total = 1;
+      }
     } else if (connection.isEmpty()) {
       doing = ClientStatus.Doing.CONNECTING;
     } else if (task.flatMap(ClientTask::download).isPresent()) {

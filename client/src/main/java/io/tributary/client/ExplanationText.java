@@ -11,6 +11,9 @@ import org.jspecify.annotations.NullMarked;
 /** Lays an {@link UpdateExplanation} out for a terminal. */
 @NullMarked
 record ExplanationText(UpdateExplanation leaving) {
+  static final String GRADIENT_SUM =
+      "the noisy sum of a sample's clipped gradients, as a whole number of 40 bits";
+
   String text() {
     return details()
         + "\nDigests, for policy.jobs and policy.models:\n  digest of the job    %s\n  digest of its model  %s\n"
@@ -107,7 +110,11 @@ record ExplanationText(UpdateExplanation leaving) {
     for (Message message : leaving.messages()) {
       line(out, "  %s: %s", message.name(), String.join(", ", message.fields()));
     }
-    if (!leaving.tensors().isEmpty()) {
+    if (sendsGradients()) {
+      line(
+          out,
+          "  (while it trains, TaskProgress counts through all records, whether they are drawn or not)");
+    } else if (!leaving.tensors().isEmpty()) {
       line(
           out, "  (while it trains, TaskProgress counts up to %,d steps)", leaving.stepsPerRound());
       line(out, "  (the step count is set by: %s)", leaving.stepsOrigin());
@@ -115,6 +122,10 @@ record ExplanationText(UpdateExplanation leaving) {
     line(out, "\nWhat never leaves:");
     leaving.staysHome().forEach(item -> line(out, "  %s", item));
     return out.toString();
+  }
+
+  private boolean sendsGradients() {
+    return GRADIENT_SUM.equals(leaving.encoding());
   }
 
   private void describeUpdate(StringBuilder out) {
@@ -130,8 +141,12 @@ record ExplanationText(UpdateExplanation leaving) {
         .forEach(tensor -> line(out, row, tensor.name(), tensor.shape(), tensor.bytes()));
     String all = "  in all %,d bytes in %,d chunks of at most %,d bytes";
     line(out, all, leaving.updateBytes(), leaving.chunks(), leaving.chunkBytes());
-    line(out, "  each value: weight after training minus weight before, %s", leaving.encoding());
-    line(out, "  this update plus the round's model gives this site's trained weights");
+    if (sendsGradients()) {
+      line(out, "  each value: %s", GRADIENT_SUM);
+    } else {
+      line(out, "  each value: weight after training minus weight before, %s", leaving.encoding());
+      line(out, "  this update plus the round's model gives this site's trained weights");
+    }
     line(out, "\nTransformations, in order; if one fails, nothing is sent:");
     for (int i = 0; i < leaving.transformations().size(); i++) {
       line(out, "  %d. %s", i + 1, leaving.transformations().get(i));

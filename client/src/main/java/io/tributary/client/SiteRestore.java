@@ -10,6 +10,7 @@ import io.tributary.common.audit.Audit;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.receipts.LogEntry;
@@ -104,14 +105,14 @@ public final class SiteRestore {
     }
     JobSpec job = JobSpec.fromJson(json);
     int trained = 0;
-    double rate = 1; // of a site that has only evaluated
+    double rate = JointSteps.chargedRate(job, 1); // of a site that has only evaluated
     if (releases.hasReceipt()) {
       Receipt receipt = verifier.receipt(releases.getReceipt());
       if (!receipt.site().equals(setup.site()) || !receipt.task().runId().equals(first.runId())) {
         throw new StatementException("the receipt is of another site or run");
       }
       trained = receipt.task().round();
-      rate = Math.min(1, (double) job.local().batchSize() / receipt.weight());
+      rate = JointSteps.chargedRate(job, receipt.weight());
     }
     int last = releases.getLastRound();
     if (!job.protectsRecords()

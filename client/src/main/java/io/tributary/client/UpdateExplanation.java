@@ -26,6 +26,7 @@ import io.tributary.common.algorithm.MaskFormat;
 import io.tributary.common.algorithm.UpdateEncoding;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.Statistics;
@@ -279,7 +280,7 @@ public record UpdateExplanation(
         "the rows of a table, and this site's own names of columns and values, but for the labels and common values that its steward or its policy sends",
         "the texts, and any part, name or path of them",
         "images, the names of their files, and DICOM tags",
-        Trait.ENCODES_RECORDS.holdsFor(job)
+        Trait.ENCODES_RECORDS.holdsFor(job) || JointSteps.areIn(job)
             ? "optimizer state; and gradients, activations and losses, except in the sums above"
             : "gradients, optimizer state, activations and single losses",
         "metrics that the job does not declare",
@@ -520,6 +521,7 @@ public record UpdateExplanation(
     UpdateEncoding encoding = job.update().encoding();
     int values = job.updateLayout().trainableCount();
     double bytesPerValue = (double) encoding.byteCount(values) / values;
+    boolean joint = JointSteps.areIn(job);
     boolean updates = !Trait.SINGLE_PASS.holdsFor(job) && !ValidationJob.isOne(job);
     return new UpdateExplanation(
         site.value(),
@@ -532,12 +534,14 @@ public record UpdateExplanation(
                     new Tensor(
                         t.name(),
                         t.shape(),
-                        job.masksUpdates()
+                        job.masksUpdates() || joint
                             ? (long) t.size() * MaskFormat.VALUE_BYTES
                             : Math.round(t.size() * bytesPerValue)))
             .toList(),
         updates ? job.updateBytes() : 0,
-        job.masksUpdates() ? "as a masked whole number of 40 bits" : encoding.describe(),
+        joint
+            ? ExplanationText.GRADIENT_SUM
+            : job.masksUpdates() ? "as a masked whole number of 40 bits" : encoding.describe(),
         terms.chunkBytes(),
         updates ? (job.updateBytes() - 1) / terms.chunkBytes() + 1 : 0,
         updates ? terms.transformations() : List.of(),

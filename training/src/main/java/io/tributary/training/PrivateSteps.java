@@ -56,6 +56,12 @@ public final class PrivateSteps {
 
   private static final int ROWS_AHEAD = 32;
 
+  /**
+   * The most reports of progress in a joint step, whose times show roughly how many records it has
+   * drawn.
+   */
+  private static final int PARTS_OF_A_SUM = 16;
+
   private final JobSpec job;
   private final RecordModel model;
   private final int[][] records;
@@ -97,11 +103,7 @@ public final class PrivateSteps {
     float[] gradient = new float[parameters.length];
     LocalTraining local = Kinds.with(job.local(), "gradient-clipping-norm", Double.MAX_VALUE);
     ParameterUpdate update = new ParameterUpdate(layout, local, learningRate, start);
-    NoisySum sum =
-        new NoisySum(
-            layout.trainableCount(),
-            PrivateScore.isLanguage(job) ? KAPPA_OF_LANGUAGE : KAPPA_OF_ANSWERS,
-            sigma);
+    NoisySum sum = newSum(sigma);
     List<TensorSpec> trained = layout.trainableTensors();
     double expected = Math.min(local.batchSize(), records.length);
     int stepsPerTrial = Math.max(1, RECORDS_PER_TRIAL / local.batchSize());
@@ -122,14 +124,7 @@ public final class PrivateSteps {
         model.trial(true);
       }
       for (int place : outer.at(step << 32).batch(records.length, local.batchSize())) {
-        SecretStream own = inner.at((step << 32) + 1 + place);
-        int row =
-            records[place][records[place].length == 1 ? 0 : own.nextInt(records[place].length)];
-        try {
-          model.offerGradient(row, own, sum);
-        } catch (RuntimeException e) {
-          failures.accept(row, e);
-        }
+        offer(step, place, sum);
       }
       model.flush(sum);
       int at = 0;
@@ -148,6 +143,50 @@ public final class PrivateSteps {
     // An update has zeros in the place of a frozen head.
     return (RoundProgram.of(job).sends(Payload.NOISY_HEAD_SUMS) ? job.updateLayout() : layout)
         .trainableDelta(start, parameters);
+  }
+
+  /**
+   * Returns the sum of one sample's clipped gradients with its noise, in whole units.
+   *
+   * @param progress is told how many records are behind it, at places that do not depend on the
+   *     sample
+   */
+  public long[] gradientSum(double rate, double sigma, LongConsumer progress) {
+    NoisySum sum = newSum(sigma);
+    int part = Math.max(records.length / PARTS_OF_A_SUM, (int) Math.ceil(ROWS_AHEAD / rate));
+    model.trial(true);
+    for (int place = 0; place < records.length; place++) {
+      if (place > 0 && place % part == 0) {
+        model.flush(sum);
+        progress.accept(place);
+      }
+      if (outer.draws(rate)) {
+        offer(0, place, sum);
+      }
+    }
+    model.flush(sum);
+    model.trial(true);
+    progress.accept(records.length);
+    return IntStream.range(0, model.layout().trainableCount())
+        .mapToLong(at -> sum.takeWhole(at, outer))
+        .toArray();
+  }
+
+  private NoisySum newSum(double sigma) {
+    return new NoisySum(
+        model.layout().trainableCount(),
+        PrivateScore.isLanguage(job) ? KAPPA_OF_LANGUAGE : KAPPA_OF_ANSWERS,
+        sigma);
+  }
+
+  private void offer(long step, int place, NoisySum sum) {
+    SecretStream own = inner.at((step << 32) + 1 + place);
+    int row = records[place][records[place].length == 1 ? 0 : own.nextInt(records[place].length)];
+    try {
+      model.offerGradient(row, own, sum);
+    } catch (RuntimeException e) {
+      failures.accept(row, e);
+    }
   }
 
   /**

@@ -201,7 +201,8 @@ abstract class JobQuestion extends CoordinatorQuestion {
   }
 
   final JobWatch watch(String name) {
-    return new JobWatch(() -> jobs().job(name), () -> !(jobs() instanceof AdminClient), err());
+    return new JobWatch(() -> jobs().job(name), () -> !(jobs() instanceof AdminClient), err())
+        .of(() -> jobs().spec(name));
   }
 
   /** Prints a job that was followed, and returns the exit code for its state. */

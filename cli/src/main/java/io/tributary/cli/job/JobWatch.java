@@ -12,6 +12,7 @@ import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.time.Durations;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.internal.results.Round;
 import io.tributary.coordinator.internal.results.RunResult;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.internal.views.ScoredSites;
@@ -58,6 +59,10 @@ final class JobWatch {
   private final JobLine line = new JobLine(0);
   private final RunEnding ending = new RunEnding();
   private Set<String> said = Set.of();
+  private @Nullable Supplier<JobSpec> spec;
+
+  /** It tells which losses are mostly noise. */
+  private @Nullable JobSpec privateJob;
 
   JobWatch(Supplier<JobDetails> coordinator, BooleanSupplier homeIsEmpty, PrintWriter progress) {
     this(
@@ -79,6 +84,22 @@ final class JobWatch {
     this.progress = progress;
     this.nanoTime = nanoTime;
     this.pause = pause;
+  }
+
+  JobWatch of(Supplier<JobSpec> job) {
+    spec = job;
+    return this;
+  }
+
+  private JobDetails ask() {
+    JobDetails job = coordinator.get();
+    if (privateJob == null
+        && spec != null
+        && job.status().history().stream()
+            .anyMatch(round -> round.heldOut() != null && round.heldOut().privacy() != null)) {
+      privateJob = spec.get(); line.follows(privateJob);
+    }
+    return job;
   }
 
   static int exitCode(JobView job) {
@@ -117,14 +138,14 @@ final class JobWatch {
 
   /** Returns the job as it was last seen. */
   JobDetails await(@Nullable Duration timeout) {
-    return follow(coordinator.get(), timeout);
+    return follow(ask(), timeout);
   }
 
   /** The same for a job that was just taken, so that no first answer is needed. */
   JobDetails await(JobView taken, @Nullable Duration timeout) {
     JobDetails first;
     try {
-      first = coordinator.get();
+      first = ask();
     } catch (UserErrorException e) {
       first =
           new JobDetails(
@@ -182,7 +203,7 @@ final class JobWatch {
           () -> new Activity(now, true, seconds -> ", for " + Durations.ofSeconds(seconds)));
       pause.run();
       try {
-        job = coordinator.get();
+        job = ask();
         silence = null;
       } catch (UserErrorException e) {
         if (e.kind() != UserErrorException.Kind.FAILED) {
@@ -220,12 +241,14 @@ final class JobWatch {
     said = lines;
   }
 
-  private static String round(RoundRecord round, JobStatus status) {
+  private String round(RoundRecord round, JobStatus status) {
     boolean analysis = status.roundsAtMost() != null;
     Double loss =
         analysis || round.heldOut() == null || round.heldOut().statistics() != null
             ? null
-            : round.heldOut().loss();
+            : privateJob == null
+                ? round.heldOut().loss()
+                : new Round(privateJob, round).all().loss();
     String scored =
         loss == null || loss == 0 // which may be noise that was cut off
             ? ""

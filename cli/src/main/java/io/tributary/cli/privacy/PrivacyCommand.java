@@ -218,7 +218,9 @@ public final class PrivacyCommand extends Noun {
                     found.steps(),
                     found.rate(),
                     (float) found.noise(),
-                    Exchanges.shareNoiseSafely(stated) && !found.refutes()
+                    Exchanges.areNoisy(stated)
+                            && Exchanges.shareNoiseSafely(stated)
+                            && !found.refutes()
                         ? " from each site that shares it. This audits the epsilon with trust"
                         : "");
                 out.printf(

@@ -1,5 +1,7 @@
 package io.tributary.cli.progress;
 
+import io.tributary.common.exchange.JointSteps;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.time.Durations;
 import io.tributary.coordinator.AdminClient;
@@ -35,6 +37,7 @@ public final class JobLine {
 
   private final LongSupplier nanoTime;
   private final int wanted;
+  private boolean countsRecords;
   private final TimeLeft timeLeft;
   private final Map<String, JobStatus.Site> counted = new HashMap<>(); // of this phase, by name
   private String phase = "";
@@ -233,13 +236,20 @@ public final class JobLine {
           status.bytesDown() / MEGA,
           left);
     }
-    return (judging ? "evaluated " : status.headExchange() != null ? "record " : "step ")
+    return (judging
+            ? "evaluated "
+            : status.headExchange() != null || countsRecords ? "record " : "step ")
         + done
         + " of "
         + total
         + " at "
         + who
         + left;
+  }
+
+  /** Says which job it follows. Sites count a joint step's progress in records. */
+  public void follows(JobSpec job) {
+    countsRecords = JointSteps.areIn(job);
   }
 
   private static String connected(List<String> sites, int wanted) {

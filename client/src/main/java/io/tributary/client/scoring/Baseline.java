@@ -4,6 +4,7 @@ import io.tributary.client.train.internal.data.ScoringSet;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.base.FirstWeights;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.model.InitialWeights;
@@ -52,7 +53,7 @@ public final class Baseline {
 
   private Baseline(
       JobSpec job, SiteName name, List<SiteSplit> sites, List<LocalTraining> rounds, int repeats) {
-    this.job = job;
+    this.job = JointSteps.inSmallSteps(job);
     this.name = name;
     this.sites = sites;
     this.rounds = rounds;
@@ -90,7 +91,7 @@ public final class Baseline {
 
   /** Each round reads so many examples, rounded up to whole batches. */
   public static Baseline pooled(JobSpec job, List<SiteSplit> sites, List<Long> examplesByRound) {
-    LocalTraining local = job.local().withSiteSteps(null);
+    LocalTraining local = JointSteps.inSmallSteps(job).local().withSiteSteps(null);
     return new Baseline(
         job,
         new SiteName("pooled"),

@@ -11,6 +11,7 @@ import io.tributary.client.train.internal.data.Split;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.tls.SiteName;
 import io.tributary.training.TrainingEngine;
@@ -63,6 +64,17 @@ public final class SiteSplit {
             job.local(),
             "batch-size",
             Math.max(1, Math.min(job.local().batchSize(), split.training().length)));
+    if (JointSteps.areIn(job)) {
+      int records = split.training().length;
+      local = JointSteps.inSmallSteps(job).local();
+      local =
+          local.withSteps(
+              (int)
+                  Math.max(
+                      1,
+                      Math.round(
+                          records * JointSteps.drawnRate(job, records) / local.batchSize())));
+    }
     return new SiteSplit(
         site, dataset.usable(split.training()).toTrainOn(), dataset.usable(split.heldOut()), local);
   }

@@ -27,6 +27,8 @@ import java.util.TreeMap;
  * @param head how a new head on a pretrained model, or a table's linear model, is fitted; null
  *     stands for trained
  * @param headVersion of the method that solves a noisy head; null stands for 1
+ * @param sampleRate at which every site draws its records, if a round is one private step of all
+ *     sites together; null if each site takes its own steps
  */
 public record LocalTraining(
     Optimizer optimizer,
@@ -42,9 +44,45 @@ public record LocalTraining(
     SiteSteps siteSteps,
     Map<String, Double> classWeights,
     Head head,
-    Integer headVersion) {
+    Integer headVersion,
+    Double sampleRate) {
+
   /** Most optimizer steps of one round. */
   public static final int MAX_STEPS = 100_000_000;
+
+  /** Without joint steps. */
+  public LocalTraining(
+      Optimizer optimizer,
+      Double learningRate,
+      Double finalLearningRate,
+      Schedule learningRateSchedule,
+      Double weightDecay,
+      Double gradientClippingNorm,
+      Integer batchSize,
+      Integer epochs,
+      Integer steps,
+      Double proximalMu,
+      SiteSteps siteSteps,
+      Map<String, Double> classWeights,
+      Head head,
+      Integer headVersion) {
+    this(
+        optimizer,
+        learningRate,
+        finalLearningRate,
+        learningRateSchedule,
+        weightDecay,
+        gradientClippingNorm,
+        batchSize,
+        epochs,
+        steps,
+        proximalMu,
+        siteSteps,
+        classWeights,
+        head,
+        headVersion,
+        null);
+  }
 
   /** With the first version of a noisy head. */
   public LocalTraining(
@@ -229,6 +267,10 @@ public record LocalTraining(
       Checks.range("local.head-version", headVersion, 1, 2);
       headVersion = head == Head.NOISY && headVersion > 1 ? headVersion : null;
     }
+    if (sampleRate != null) {
+      Checks.positive("local.sample-rate", sampleRate);
+      Checks.range("local.sample-rate", sampleRate, 0, 1);
+    }
     if (classWeights != null) {
       classWeights = Collections.unmodifiableMap(new TreeMap<>(classWeights));
       classWeights.forEach(
@@ -279,7 +321,8 @@ public record LocalTraining(
         range,
         classWeights,
         head,
-        headVersion);
+        headVersion,
+        sampleRate);
   }
 
   /** The learning rate of {@code round} (from 1) of {@code rounds}. */
@@ -311,6 +354,7 @@ public record LocalTraining(
     private Map<String, Double> classWeights;
     private Head head;
     private Integer headVersion;
+    private Double sampleRate;
 
     private Builder() {}
 
@@ -384,6 +428,11 @@ public record LocalTraining(
       return this;
     }
 
+    public Builder sampleRate(Double sampleRate) {
+      this.sampleRate = sampleRate;
+      return this;
+    }
+
     /** Makes the record, with the checks of its constructor. */
     public LocalTraining build() {
       return new LocalTraining(
@@ -400,7 +449,8 @@ public record LocalTraining(
           siteSteps,
           classWeights,
           head,
-          headVersion);
+          headVersion,
+          sampleRate);
     }
   }
 }

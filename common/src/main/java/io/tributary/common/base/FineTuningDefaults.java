@@ -8,6 +8,7 @@ import io.tributary.common.algorithm.Momentum;
 import io.tributary.common.algorithm.ServerRules;
 import io.tributary.common.algorithm.SiteSteps;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
@@ -87,7 +88,8 @@ public final class FineTuningDefaults {
     NAMED_SCHEDULE(Release.FAA16011, Sites.NEWER),
     WHOLE_CONVERSATIONS(Release.FAA16011, Sites.NEWER),
     TOOL_FORMAT(Release.FAA16011, Sites.NEWER),
-    NATIVE_GRANITE_4(Release.FAA16011, Sites.NEWER);
+    NATIVE_GRANITE_4(Release.FAA16011, Sites.NEWER),
+    JOINT_STEPS(Release.FAA16011, Sites.NEWER);
 
     /** The releases that read {@code model.from}, newest first. */
     public enum Release {
@@ -146,10 +148,13 @@ public final class FineTuningDefaults {
   /** The steps of a round where no other default applies. */
   public static final int STEPS = 10;
 
+  static final String SAMPLE_RATE = "local.sample-rate";
+
   static final String OWN_FUNCTIONS =
       "the simulation's own functions choose the sites, or work on their updates";
 
   private static final String USUAL = "default of fine-tuning";
+  private static final String JOINT = "default of a private language model's joint steps";
   private static final String BALANCED = "default of a language model's balanced rounds";
 
   /** The tokens of a language model's window of plain text. */
@@ -393,7 +398,9 @@ public final class FineTuningDefaults {
   }
 
   void fillRounds(IntSupplier sites) {
-    if (noisy) {
+    if (takesJointSteps()) {
+      fill("rounds", JointSteps.ROUNDS, JOINT);
+    } else if (noisy) {
       fill("rounds", 10, "default under DP-SGD");
     } else if (hasSchedule()) {
       fill("rounds", BalancedRounds.ROUNDS, BALANCED + "; large sites get more");
@@ -433,7 +440,9 @@ public final class FineTuningDefaults {
           rounded(sgdRate()),
           "default for SGD with this tuning, clipping and privacy");
     }
-    if (noisy) {
+    if (takesJointSteps()) {
+      fillJointSteps();
+    } else if (noisy) {
       fillPrivate();
     } else if (hasSchedule()) {
       fillSchedule();
@@ -597,16 +606,60 @@ public final class FineTuningDefaults {
    * rate, the noise adds up as under the other rule.
    */
   private void fillPrivateAnswers(String why) {
-    double fitted =
-        0.02
-            * StrictMath.pow(Math.min(1, 576.0 / model.width()), 2)
-            * Math.sqrt(Math.min(8, Math.abs(job.at("/privacy/epsilon").asDouble())) / 8);
-    double rate =
-        Math.max(0.007, fitted) * Math.sqrt(10 / Math.max(10, job.path("rounds").asDouble()));
+    double rate = privateRate(10);
     fill("local.steps", 4, why);
     fill("local.batch-size", 32, why);
     fill("local.learning-rate", rounded(rate), why);
     fill("local.final-learning-rate", rounded(rate / 5), why);
+  }
+
+  /** A key that works on a site's own steps or on its update keeps those. */
+  private boolean takesJointSteps() {
+    return stated.states(SAMPLE_RATE)
+        || (noisy
+            && model.head().kind() == HeadRules.Kind.CAUSAL_LM
+            && tunes("lora")
+            && stated.takes(NewDefault.JOINT_STEPS)
+            && stated.impliedHead() == null
+            && stated.keys().path("rounds").asInt(1) > 0
+            && Stream.of(
+                    "local.steps",
+                    "local.epochs",
+                    "local.site-steps",
+                    "local.proximal-mu",
+                    "server",
+                    "aggregation",
+                    "update")
+                .noneMatch(stated::states)
+            && !is("local.optimizer", "sgd")
+            && (!stated.states("local.batch-size")
+                || stated.keys().at("/privacy/shared-noise").asBoolean()));
+  }
+
+  /** The rate follows the width, epsilon and the steps for the reasons of the local steps' rate. */
+  private void fillJointSteps() {
+    fill(
+        "local.batch-size",
+        stated.states(SAMPLE_RATE) ? 4_096 : JointSteps.BATCH,
+        JOINT + ": the largest batch");
+    fill(SAMPLE_RATE, 1.0, JOINT + "; it falls so that all sites' records fill one batch");
+    fill("local.steps", 1, JOINT);
+    fill("model.tuning.freeze-a", true, JOINT);
+    if (!has("local.learning-rate")) {
+      double rate =
+          0.7 * privateRate(JointSteps.ROUNDS) * (is("model.tuning.freeze-a", "true") ? 1 : 0.5);
+      fill("local.learning-rate", rounded(rate), JOINT);
+      fill("local.final-learning-rate", rounded(0.3 * rate), JOINT);
+    }
+  }
+
+  private double privateRate(int fittedRounds) {
+    double fitted =
+        0.02
+            * StrictMath.pow(Math.min(1, 576.0 / model.width()), 2)
+            * Math.sqrt(Math.min(8, Math.abs(job.at("/privacy/epsilon").asDouble())) / 8);
+    return Math.max(0.007, fitted)
+        * Math.sqrt(fittedRounds / Math.max(fittedRounds, job.path("rounds").asDouble()));
   }
 
   private void fillUnderSolvedHead() {

@@ -5,10 +5,13 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.base.FineTuningDefaults.NewDefault;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Objective;
 import io.tributary.common.job.internal.keys.HeadObstacles;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.model.HeadRules;
+import io.tributary.common.model.KebabCase;
 import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
@@ -44,7 +47,11 @@ final class FineTuningResolver {
 
   static StatedJob.Resolved resolve(StatedJob stated, IntSupplier sites) {
     StatedJob.Resolved found = withBestHead(stated, sites);
-    if (!stated.states(SHARED_NOISE)) {
+    // The fallback of joint steps has local ones, in which each site adds its whole noise.
+    if (!stated.states(SHARED_NOISE)
+        || (found.job().objective() == Objective.LANGUAGE_MODEL
+            && !JointSteps.areIn(found.job())
+            && !stated.defaults().contains(KebabCase.of(NewDefault.JOINT_STEPS)))) {
       return found;
     }
     // This key comes last, because it is refused until the head is noisy.

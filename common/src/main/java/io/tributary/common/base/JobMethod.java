@@ -7,7 +7,8 @@ import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.WeightedMean;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.exchange.Exchanges;
-import io.tributary.common.exchange.HeadNoise;
+import io.tributary.common.exchange.JobNoise;
+import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.head.LastLayer;
 import io.tributary.common.history.PlanNote;
 import io.tributary.common.job.JobSpec;
@@ -64,6 +65,7 @@ public final class JobMethod {
             && hasLogLink(wanted) == hasLogLink(taken)
             && Exchanges.noisyVersion(wanted) == Exchanges.noisyVersion(taken)
             && Exchanges.shareNoise(wanted) == Exchanges.shareNoise(taken)
+            && JointSteps.areIn(wanted) == JointSteps.areIn(taken)
             && BalancedRounds.areIn(wanted) == BalancedRounds.areIn(taken);
     return same ? null : wanted.protectsRecords() ? PlanNote.Cost.EPSILON : PlanNote.Cost.ACCURACY;
   }
@@ -100,6 +102,12 @@ public final class JobMethod {
               + (Exchanges.areAllOf(job) ? "" : " under DP-SGD,")
               + " with a head that is solved from noisy sums"
               + (Exchanges.shareNoiseSafely(job) ? ", whose noise the sites share" : ""));
+    }
+    if (JointSteps.areIn(job)) {
+      return Optional.of(
+          tuning
+              + " under DP-SGD, in joint steps of all sites"
+              + (Exchanges.shareNoise(job) ? ", whose noise they share" : ""));
     }
     String head =
         Exchanges.continueHead(job)
@@ -161,7 +169,7 @@ public final class JobMethod {
       lines.add(
           "privacy.shared-noise has no effect, because of an older release or a site's policy. Each site adds its whole noise, which costs accuracy.");
     } else if (!Exchanges.shareNoiseSafely(job)) {
-      new HeadNoise(job).trust().ifPresent(lines::add);
+      new JobNoise(job).trust().ifPresent(lines::add);
     }
     TransformerConfig start = stated.start();
     if (start != null
@@ -292,6 +300,10 @@ public final class JobMethod {
             job.namedSites().size() == job.round().cohort(),
             "round.over-selection",
             "the cohort already has all named sites"),
+        new Unused(
+            JointSteps.areIn(job),
+            "aggregation.*|update.*",
+            "joint steps add sums of gradients, and send no updates"),
         new Unused(job.masksUpdates(), bounds, "secure aggregation hides the single updates"),
         new Unused(
             job.needs(Algorithm.Need.PLAIN_MEAN),

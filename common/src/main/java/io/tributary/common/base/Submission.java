@@ -7,6 +7,7 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
@@ -139,8 +140,17 @@ public record Submission(
         && stated.filter(keys -> !keys.states("schedule.min-steps")).isPresent();
   }
 
-  /** Returns it with the open rounds and steps that the sites' sizes have called for. */
+  /** Whether the sites' sizes decide the sample rate of its joint steps. */
+  public boolean hasOpenRate() {
+    return JointSteps.areIn(job)
+        && stated.filter(keys -> !keys.states(FineTuningDefaults.SAMPLE_RATE)).isPresent();
+  }
+
+  /** Returns it with the open rounds, steps and rate that the sites' sizes have called for. */
   public Submission sizedAs(JobSpec found) {
+    if (hasOpenRate() && JointSteps.areIn(found)) {
+      return mapped(each -> JointSteps.withRate(each, found.local().sampleRate()));
+    }
     Submission sized = withRoundsOf(found);
     return hasOpenSteps() && found.schedule() != null
         ? sized.mapped(

@@ -61,7 +61,7 @@ public final class Exchanges {
 
   /** Whether sites may add only a part of the noise, because only each value's total opens. */
   public static boolean shareNoiseSafely(JobSpec job) {
-    return shareNoise(job) && noisyVersion(job) == NoisyVersion.SECOND;
+    return shareNoise(job) && (JointSteps.areIn(job) || noisyVersion(job) == NoisyVersion.SECOND);
   }
 
   /** Whether the job asks each site to add only a part of the noise. */

@@ -2,6 +2,7 @@ package io.tributary.common.exchange;
 
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
+import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.internal.PrivateScore;
 import io.tributary.common.privacy.Accountant;
 import java.math.BigDecimal;
@@ -20,6 +21,9 @@ public final class PrivateOutlook {
   /** The same for one site's exact answers: see docs/reference/fine-tuning-quality.md. */
   private static final int MIN_SIGNAL_OF_ANSWERS = 1_500;
 
+  /** The same for the sum of all joint steps. */
+  private static final int MIN_SIGNAL_OF_STEPS = 1_000;
+
   private PrivateOutlook() {}
 
   /**
@@ -29,7 +33,7 @@ public final class PrivateOutlook {
     if (!job.protectsRecords() || job.rounds() == 0 || records.isEmpty()) {
       return Optional.empty();
     }
-    HeadNoise noise = new HeadNoise(job);
+    JobNoise noise = new JobNoise(job);
     double capacity =
         Accountant.capacity(job.privacy().epsilon(), job.privacy().delta(), noise.order());
     // The best case: all records point one way, and the whole budget goes into one sum.
@@ -42,7 +46,9 @@ public final class PrivateOutlook {
                 * records.stream().mapToDouble(count -> (double) count * count).sum());
     List<String> classes = job.data().classNames();
     if (signal >= Math.max(MIN_SIGNAL, classes == null ? 0 : 2 * classes.size())) {
-      return ofAnswers(job, records, Math.sqrt(2 * capacity / noise.order()));
+      return JointSteps.areIn(job)
+          ? ofJointSteps(job, records)
+          : ofAnswers(job, records, Math.sqrt(2 * capacity / noise.order()));
     }
     long largest = Collections.max(records);
     return Optional.of(
@@ -55,8 +61,48 @@ public final class PrivateOutlook {
                     : "Give the sites more records, or raise privacy.epsilon."));
   }
 
+  /** Says what sharing the noise of joint steps would give, or a higher quorum if it is shared. */
+  public static Optional<String> sharing(JobSpec job, int sites) {
+    if (!JointSteps.areIn(job) || job.rounds() == 0) {
+      return Optional.empty();
+    } else if (sites < PrivacyRules.FEWEST_MEMBERS) {
+      return Optional.of("Sharing the noise would not help, since it needs at least 3 sites.");
+    }
+    double gain = Math.sqrt((sites - 1.0) / new JobNoise(job).sharers());
+    return gain <= 1
+        ? Optional.empty()
+        : Optional.of(
+            String.format(
+                Locale.ROOT,
+                "%s `round: {quorum: %d}`, the sum of a step would have %.0f %% of its noise. See docs/how-to/privacy.md.",
+                Exchanges.shareNoise(job)
+                    ? "With"
+                    : "Sharing the noise would help: with privacy.masked, privacy.shared-noise and",
+                sites,
+                100 / gain));
+  }
+
+  private static Optional<String> ofJointSteps(JobSpec job, Collection<Long> records) {
+    JobNoise noise = new JobNoise(job);
+    double drawn =
+        records.stream()
+            .mapToDouble(count -> count * JointSteps.drawnRate(job, Math.max(1, count)))
+            .sum();
+    double signal =
+        drawn * Math.sqrt((double) job.rounds() / records.size()) / noise.ownSigma(noise.sigma());
+    return signal >= MIN_SIGNAL_OF_STEPS
+        ? Optional.empty()
+        : Optional.of(
+            String.format(
+                Locale.ROOT,
+                "At epsilon %s, the sites' %,d records are too few for exact answers, though the loss may fall. Simulate the job on similar data before you spend a budget: see \"A private language model\" in docs/reference/fine-tuning-quality.md.",
+                job.privacy().epsilon(),
+                records.stream().mapToLong(count -> count).sum()));
+  }
+
   /**
-   * Each site adds its own noise and may have its own task, so a large one cannot stand in for it.
+   * * Each site adds its own noise and may have its own task, so a large one cannot stand in for
+   * it.
    */
   private static Optional<String> ofAnswers(
       JobSpec job, Collection<Long> records, double signalOfRecord) {

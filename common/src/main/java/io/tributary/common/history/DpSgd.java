@@ -3,7 +3,7 @@ package io.tributary.common.history;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.config.Checks;
 import io.tributary.common.exchange.Exchanges;
-import io.tributary.common.exchange.HeadNoise;
+import io.tributary.common.exchange.JobNoise;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.internal.DraftedSettings;
@@ -83,7 +83,7 @@ public record DpSgd(
   /** Returns the promise of a job that protects records. */
   public static DpSgd of(JobSpec job) {
     return new DpSgd(
-        new HeadNoise(job).epsilonWithoutTrust(),
+        new JobNoise(job).epsilonWithoutTrust(),
         job.privacy().delta(),
         job.rounds(),
         DraftedSettings.of(job),
@@ -127,8 +127,8 @@ public record DpSgd(
    * at least its former noise to meet the result.
    */
   public double epsilonLeftAfter(int releasedRounds) {
-    if (noisyHead != null) {
-      return 0; // its cost does not follow its rounds
+    if (noisyHead != null || epsilonWithTrust != null) {
+      return 0; // a head's cost does not follow its rounds, and shared noise has two epsilons
     }
     double share = Math.max(0, plannedRounds - releasedRounds) / (plannedRounds + 1.0);
     int best = Accountant.budgetOrder(epsilon, delta);

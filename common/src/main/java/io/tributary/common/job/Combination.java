@@ -4,6 +4,7 @@ import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.algorithm.Algorithm;
 import io.tributary.common.algorithm.Algorithm.Need;
 import io.tributary.common.algorithm.FedAvg;
+import io.tributary.common.algorithm.Float32Encoding;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.ServerRules;
 import io.tributary.common.algorithm.UnweightedMean;
@@ -11,6 +12,8 @@ import io.tributary.common.algorithm.UpdateRules;
 import io.tributary.common.algorithm.WeightedMean;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.internal.keys.HeadObstacles;
+import io.tributary.common.model.TuningRules;
+import java.util.Objects;
 
 /** Refuses an algorithm, personal tensors or an encoding together with what does not fit them. */
 record Combination(
@@ -169,6 +172,43 @@ record Combination(
 
   static boolean hasPasses(LocalTraining local) {
     return local.siteSteps() != null && local.siteSteps().minPasses() != null;
+  }
+
+  /** A joint step sends a sum of gradients, so nothing that works on an update applies. */
+  void requireFitForJointSteps(Objective objective) {
+    String rate = "local.sample-rate";
+    String leaveOut = "leave one of them out";
+    forbid(
+        model.base() == null
+            || objective != Objective.LANGUAGE_MODEL
+            || model.tuning().kind() != TuningRules.Kind.LORA,
+        rate,
+        "this model",
+        "it is for LoRA on a causal language model with model.from; leave it out");
+    forbid(
+        privacy == null || privacy.protect() != PrivacyRules.Protect.RECORD,
+        rate,
+        "a job without privacy.protect record",
+        "add that, or leave it out");
+    forbid(
+        !Objects.equals(local.steps(), 1) || local.siteSteps() != null,
+        rate,
+        "local.steps above 1, or local.site-steps",
+        "each round is one step, so set rounds instead");
+    forbid(
+        local.optimizer() != LocalTraining.Optimizer.ADAMW
+            || local.proximalMu() > 0
+            || !server.equals(ServerRules.DEFAULT),
+        rate,
+        "local.optimizer sgd, local.proximal-mu or server",
+        "the coordinator runs AdamW at local.learning-rate; " + leaveOut);
+    forbid(
+        !(aggregation.rule() instanceof WeightedMean)
+            || !(update.encoding() instanceof Float32Encoding)
+            || update.clippingNorm() != null,
+        rate,
+        "aggregation.rule, update.encoding or update.clipping-norm",
+        "the sites' sums are added as they are; " + leaveOut);
   }
 
   boolean allowsSolvedHead(DataRules data) {

@@ -525,6 +525,10 @@ public record JobSpec(
       combination.requireFitForSchedule(objective);
     }
     combination.requireFit();
+    if (local.sampleRate() != null) {
+      combination.requireFitForJointSteps(objective);
+      aggregation = aggregation.unbounded();
+    }
     boolean noisy = privacy != null && privacy.protect() == PrivacyRules.Protect.RECORD;
     if (local.head() == LocalTraining.Head.CONTINUED
         || (local.head() == LocalTraining.Head.NOISY && !noisy)) {
@@ -552,15 +556,18 @@ public record JobSpec(
         MaskFormat unusedChecked = PrivacyRules.format(update, aggregation, round);
       }
     }
-    if (noisy && privacy.sharedNoise() != null && local.head() == null) {
+    if (noisy
+        && privacy.sharedNoise() != null
+        && local.head() == null
+        && local.sampleRate() == null) {
       throw new IllegalArgumentException(
-          "privacy.shared-noise needs a new head on a pretrained model with local.head: noisy, since local steps cannot share their noise: leave it out");
+          "privacy.shared-noise needs a new head on a pretrained model with local.head: noisy, or a language model with local.sample-rate, since local steps cannot share their noise: leave it out, or leave out the keys that say how to train");
     }
     if (algorithm != null && algorithm.name().needs(Need.PLAIN_MEAN)) {
       aggregation = aggregation.unbounded();
     }
     if (config instanceof TextModelConfig text) {
-      requireActivations(text, local.batchSize());
+      requireActivations(text, local.sampleRate() == null ? local.batchSize() : 1);
     } else if (config instanceof TableConfig table) {
       long widest =
           table.layout().tensors().stream()
@@ -791,7 +798,7 @@ public record JobSpec(
       return new AnalysisJob(analysis, round, privacy, seed, model).mostAnswerBytes();
     }
     long values = updateLayout().trainableCount();
-    return masksUpdates()
+    return masksUpdates() || local.sampleRate() != null
         ? values * MaskFormat.VALUE_BYTES
         : update.encoding().byteCount(values) + (needs(Need.NOTE) ? Algorithm.NOTE_BYTES : 0);
   }

@@ -25,8 +25,8 @@ import java.util.Objects;
  * @param delta below 1 / records of every site
  * @param masked whether the coordinator learns only the sum of the updates; absent if not
  * @param members the sites that open masked sums; default: all
- * @param sharedNoise whether each site adds only a part of the noise of a head's masked sums;
- *     absent if not
+ * @param sharedNoise whether each site adds only a part of the noise of the masked sums; absent if
+ *     not
  * @param leastCell the fewest persons in a cell of a solved table, counted over all sites; absent
  *     if each site counts its own
  */

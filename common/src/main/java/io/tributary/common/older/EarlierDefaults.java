@@ -7,6 +7,7 @@ import io.tributary.common.base.Submission;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.head.NoisyVersion;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.PrivateScore;
@@ -33,15 +34,18 @@ public final class EarlierDefaults {
     if (job.data().features() != null) {
       return new Submission(job, ofTable(stated, job), stated.openKeys(), Optional.of(stated));
     }
-    return new Submission(
-        job,
+    Stream<JobSpec> earlier =
         Stream.of(Release.values())
             .filter(any -> stated.pretrained() != null)
             .flatMap(release -> Stream.of(release.unknownToSites(), forPolicies(release)))
             .filter(leftOut -> !leftOut.isEmpty())
             .flatMap(leftOut -> without(leftOut, stated, job).stream())
-            .flatMap(EarlierDefaults::thenWithOwnNoise)
-            .toList(),
+            .flatMap(EarlierDefaults::thenWithOwnNoise);
+    // A site that trusts no other still takes joint steps.
+    JobSpec first = JointSteps.areIn(job) ? Exchanges.withOwnNoise(job) : job;
+    return new Submission(
+        job,
+        Stream.concat(Stream.of(first), earlier).toList(),
         stated.openKeys(),
         Optional.of(stated));
   }

@@ -140,9 +140,14 @@ public final class NoisySum {
    * that is not whole would show its low bits.
    */
   public double take(int at, SecretStream noise) {
+    return takeWhole(at, noise) / scale;
+  }
+
+  /** The same in whole units of 1 / {@link #scale}. */
+  public long takeWhole(int at, SecretStream noise) {
     long whole = (long) Math.rint(scale * sum[at]);
     sum[at] = 0;
-    return (whole + noise.gaussian(spread)) / scale;
+    return whole + noise.gaussian(spread);
   }
 
   /** A copy of the sum before its noise, for tests and audits; it must never leave. */

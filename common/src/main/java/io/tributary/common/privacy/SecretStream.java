@@ -114,6 +114,11 @@ public final class SecretStream implements RandomGenerator {
     return drawn.build().toArray();
   }
 
+  /** Returns true with this probability, or less by rounding. */
+  public boolean draws(double rate) {
+    return nextLong() >>> 11 < (long) Math.scalb(rate, 53);
+  }
+
   /** A whole number y with a probability proportional to e^(−y² / 2 spread²). */
   public long gaussian(long spread) {
     Checks.range("the noise in whole numbers", spread, 1, MAX_SPREAD);

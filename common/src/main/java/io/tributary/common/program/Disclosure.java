@@ -59,7 +59,9 @@ public enum Disclosure {
   ROWS_LEFT_OUT(
       "For a table without differential privacy, a site that gives statistics names the columns for which it leaves out the rows of at least 10 persons."),
   NOISY_RANKING(
-      "For a table with a rare class, the last private evaluation also sends, with noise, how well the model ranks that class.");
+      "For a table with a rare class, the last private evaluation also sends, with noise, how well the model ranks that class."),
+  NOISY_GRADIENTS(
+      "A joint step sends the sum of a secret sample's clipped gradients with noise, and the number of records. It does not send the size of the sample.");
 
   private final String text;
 
@@ -78,6 +80,7 @@ public enum Disclosure {
       case HEAD_SUMS -> HEAD_SUMS;
       case NOISY_HEAD_SUMS -> NOISY_HEAD_SUMS;
       case ANALYSIS_SUMS -> ANALYSIS_SUMS;
+      case NOISY_GRADIENTS -> NOISY_GRADIENTS;
     };
   }
 

@@ -8,7 +8,9 @@ public enum Payload {
   HEAD_SUMS,
   /** Clipped sums with noise, which are charged too. */
   NOISY_HEAD_SUMS,
-  ANALYSIS_SUMS;
+  ANALYSIS_SUMS,
+  /** The clipped gradients of one sample, summed and with noise. They are charged too. */
+  NOISY_GRADIENTS;
 
   public boolean isUpdate() {
     return this == UPDATE || this == NOISY_UPDATE;
@@ -21,6 +23,6 @@ public enum Payload {
 
   /** Whether the job's epsilon covers it. */
   public boolean hasNoise() {
-    return this == NOISY_UPDATE || this == NOISY_HEAD_SUMS;
+    return this == NOISY_UPDATE || this == NOISY_HEAD_SUMS || this == NOISY_GRADIENTS;
   }
 }

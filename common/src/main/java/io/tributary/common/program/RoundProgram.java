@@ -3,6 +3,7 @@ package io.tributary.common.program;
 import io.tributary.common.algorithm.ServerStep;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.HeadState;
+import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.exchange.Stage;
 import io.tributary.common.exchange.SummedScores;
 import io.tributary.common.job.JobSpec;
@@ -21,10 +22,17 @@ import org.jspecify.annotations.Nullable;
  * checkpoint, so a restart and a replay come to the same.
  */
 public sealed interface RoundProgram
-    permits TrainingProgram, SolvingProgram, NoisyHeadProgram, PooledTableProgram, AnalysisProgram {
+    permits TrainingProgram,
+        JointStepProgram,
+        SolvingProgram,
+        NoisyHeadProgram,
+        PooledTableProgram,
+        AnalysisProgram {
   static RoundProgram of(JobSpec job) {
     if (job.analysis() != null) {
       return new AnalysisProgram(job);
+    } else if (JointSteps.areIn(job)) {
+      return new JointStepProgram(job);
     } else if (Exchanges.areNoisy(job)) {
       return new NoisyHeadProgram(job);
     } else if (job.privacy() != null && job.privacy().leastCell() != null) {

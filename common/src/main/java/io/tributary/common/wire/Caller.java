@@ -133,6 +133,9 @@ public record Caller(
   /** The same for a chat format with {@code tools}. */
   public static final String TOOLS = "tools/1";
 
+  /** The same for {@code local.sample-rate}. */
+  public static final String JOINT_STEPS = "joint-steps/1";
+
   /** The same for {@code model.head.window}. */
   public static final String WINDOWS = "windows/1";
 
@@ -200,6 +203,7 @@ public record Caller(
           SCHEDULES,
           DECODERS_2,
           TOOLS,
+          JOINT_STEPS,
           TRAINER_SETTINGS,
           TASK_JOBS,
           STUDIES);

@@ -28,7 +28,7 @@ class NoisyScheduleTest {
   @Test
   void summingSharesOfDiscreteNoiseCostsLessThanADoubleHolds() {
     double spread =
-        (double) NoisySum.spread(1, HeadNoise.MIN_SIGMA / Math.sqrt(NoisySchedule.CENSUS_UNITS));
+        (double) NoisySum.spread(1, JobNoise.MIN_SIGMA / Math.sqrt(NoisySchedule.CENSUS_UNITS));
     double logOfLargestTerm = -Math.PI * Math.PI * spread * spread;
     assertThat(logOfLargestTerm + Math.log(10.0 * SumFormat.MAX_SITES * HeadShape.MAX_HELD))
         .isLessThan(Math.log(Double.MIN_VALUE));

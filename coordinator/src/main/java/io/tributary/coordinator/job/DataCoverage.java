@@ -7,6 +7,7 @@ import io.tributary.common.base.ProseRule;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.head.HeadSolver;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.KebabCase;
@@ -212,6 +213,12 @@ public final class DataCoverage {
 
   private String rule() {
     LocalTraining local = job.local();
+    if (JointSteps.areIn(job)) {
+      return String.format(
+          Locale.ROOT,
+          "Each round is one step, which reads up to about %,d examples of all sites together.",
+          local.batchSize());
+    }
     if (local.epochs() != null) {
       return "In each of its rounds, a site reads all its training examples "
           + times(local.epochs())
@@ -337,16 +344,17 @@ public final class DataCoverage {
       return size;
     }
     LocalTraining local = TunedDefaults.atSite(job, size);
-    long batch = job.protectsRecords() ? Math.min(size, local.batchSize()) : local.batchSize();
+    long batch =
+        job.protectsRecords()
+            ? Math.round(size * JointSteps.drawnRate(job, Math.max(1, size)))
+            : local.batchSize();
     return local.steps() == null ? size * local.epochs() : local.steps() * batch;
   }
 
   /** The probability that one round reads a given example. */
   private double shareOfRound(long size) {
     return job.protectsRecords() && !Trait.SINGLE_PASS.holdsFor(job)
-        ? 1
-            - Math.pow(
-                1 - Math.min(1, (double) job.local().batchSize() / size), job.local().steps())
+        ? 1 - Math.pow(1 - JointSteps.drawnRate(job, size), job.local().steps())
         : Math.min(1, (double) perRound(size) / size);
   }
 

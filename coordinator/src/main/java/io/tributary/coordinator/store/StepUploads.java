@@ -70,7 +70,7 @@ abstract class StepUploads implements RoundProgram.Uploads {
     MaskedSum sum = JobMasks.sum(ledger, job, step, base, inputs);
     // A site has weighed its noisy sums itself, so they count with all the records that it claims.
     counts =
-        step.payload() == Payload.NOISY_HEAD_SUMS
+        step.payload() == Payload.NOISY_HEAD_SUMS || step.payload() == Payload.NOISY_GRADIENTS
             ? new FoldCounts(job.spec().update().maxWeight(), sum.counts().factors())
             : sum.counts();
     return sum;

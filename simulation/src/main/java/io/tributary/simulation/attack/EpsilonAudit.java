@@ -2,6 +2,7 @@ package io.tributary.simulation.attack;
 
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.privacy.Accountant;
 import io.tributary.common.privacy.NoisySum;
@@ -72,6 +73,7 @@ public final class EpsilonAudit {
   }
 
   private final JobSpec job;
+  private final boolean joint;
   private final Layout layout;
   private final List<BitSet> signs = new ArrayList<>();
   private final boolean[] in = new boolean[CANARIES];
@@ -86,9 +88,10 @@ public final class EpsilonAudit {
             null,
             0.0,
             null,
-            job.local().batchSize(),
+            (int) Math.max(1, Math.round(CANARIES * JointSteps.drawnRate(job, CANARIES))),
             null,
             job.local().steps());
+    this.joint = JointSteps.areIn(job);
     this.job = job.withLocal(plain); // so that each step shows its sum
     this.layout = Layout.builder().add("sum", new Initializer.Zeros(), values).build();
     for (int canary = 0; canary < CANARIES; canary++) {
@@ -110,15 +113,23 @@ public final class EpsilonAudit {
         noise,
         progress,
         (same, model, sigma) -> {
-          float[] unused =
+          PrivateSteps steps =
               new PrivateSteps(
-                      same,
-                      model,
-                      records,
-                      (row, failure) -> {
-                        throw failure;
-                      })
-                  .train(1, sigma, done -> {});
+                  same,
+                  model,
+                  records,
+                  (row, failure) -> {
+                    throw failure;
+                  });
+          if (joint) {
+            long[] sum = steps.gradientSum(JointSteps.drawnRate(same, CANARIES), sigma, done -> {});
+            for (int i = 0; i < sum.length; i++) {
+              model.parameters()[i] = (float) -sum[i];
+            }
+            model.reload();
+          } else {
+            float[] unused = steps.train(1, sigma, done -> {});
+          }
         });
   }
 

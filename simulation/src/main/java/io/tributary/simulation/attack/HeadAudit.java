@@ -1,7 +1,7 @@
 package io.tributary.simulation.attack;
 
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.exchange.HeadNoise;
+import io.tributary.common.exchange.JobNoise;
 import io.tributary.common.exchange.NoisySchedule;
 import io.tributary.common.head.ClippedSums;
 import io.tributary.common.head.HeadRecord;
@@ -70,7 +70,7 @@ public final class HeadAudit {
   }
 
   EpsilonAudit.Result run(@Nullable Double noise, LongConsumer progress, Exchange exchange) {
-    HeadNoise planned = new HeadNoise(job);
+    JobNoise planned = new JobNoise(job);
     double sigma = noise != null ? noise : planned.ownSigma(planned.sigma());
     if (!(sigma <= Accountant.MAX_NOISE)) {
       throw UserErrorException.usage("so much noise cannot be drawn: raise privacy.epsilon");
@@ -127,7 +127,7 @@ public final class HeadAudit {
         1,
         NoisySchedule.of(job).exchanges(),
         delta,
-        Accountant.epsilon(order -> new HeadNoise(job).cost(sigma, order) / sites, delta),
+        Accountant.epsilon(order -> new JobNoise(job).cost(sigma, order) / sites, delta),
         right,
         right,
         EpsilonAudit.bound(guesses, right, delta),

@@ -1,7 +1,7 @@
 package io.tributary.simulation.attack;
 
 import io.tributary.common.config.Kinds;
-import io.tributary.common.exchange.HeadNoise;
+import io.tributary.common.exchange.JobNoise;
 import io.tributary.common.exchange.NoisySchedule;
 import io.tributary.common.head.ClippedSums;
 import io.tributary.common.head.HeadRecord;
@@ -62,7 +62,7 @@ public final class SharedNoiseAudit {
    * Runs all exchanges, with the share of the noise that each site adds unless another is given.
    */
   public EpsilonAudit.Result run(@Nullable Double noise, LongConsumer progress) {
-    HeadNoise planned = new HeadNoise(job);
+    JobNoise planned = new JobNoise(job);
     double share = noise != null ? noise : planned.ownSigma(planned.sigma());
     int exchanges = NoisySchedule.of(job).exchanges();
     ClippedSums canaries = sums(in);

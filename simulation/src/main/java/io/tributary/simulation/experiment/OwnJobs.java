@@ -10,6 +10,7 @@ import io.tributary.client.sources.JobCorpus;
 import io.tributary.client.train.internal.data.Datasets;
 import io.tributary.client.train.internal.data.ScoringSet;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.TableConfig;
@@ -37,7 +38,8 @@ public final class OwnJobs {
 
   /** Reads a job, and refuses one that cannot be attacked. */
   public static JobSpec read(Path job) {
-    JobSpec own = JobFiles.read(job, () -> Trial.SITES);
+    // The attacks read updates, and joint steps send none.
+    JobSpec own = JointSteps.inSmallSteps(JobFiles.read(job, () -> Trial.SITES));
     Require.that(
         !own.asksStatistics(), job + " asks for statistics: name a job that trains a model");
     Require.that(

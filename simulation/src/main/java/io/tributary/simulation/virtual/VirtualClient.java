@@ -22,6 +22,7 @@ import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.TrainingTask;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.exchange.NoisySchedule;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.CrashPoint;
@@ -158,7 +159,8 @@ final class VirtualClient implements LocalTrainer, SiteClasses.Holder {
       @Override
       public void progress(long done, long total) {
         control.progress(done, total);
-        if (done > 0) {
+        // A joint step counts its records.
+        if (JointSteps.areIn(fleet.job) ? done == total && done > 0 : done > 0) {
           fleet.audience.stepDone();
         }
       }

@@ -42,7 +42,7 @@ final class VirtualFleet {
   final long records;
   final Function<SiteName, Optional<ClientPorts.Masks>> masks;
   final List<VirtualClient> away = new ArrayList<>();
-  private final JobSpec job;
+  final JobSpec job;
   private final long updateBytes;
   private final Forecast forecast;
   private final long busiestWorker; // its predictions in an evaluation

@@ -16,7 +16,7 @@ import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.common.base.JobMethod;
 import io.tributary.common.config.Kinds;
-import io.tributary.common.exchange.HeadNoise;
+import io.tributary.common.exchange.JobNoise;
 import io.tributary.common.exchange.Stage;
 import io.tributary.common.head.NoisyUpload;
 import io.tributary.common.history.ModelHistory;
@@ -112,7 +112,7 @@ class NoisyHeadJobTest extends VirtualFederation {
       throws IOException {
     assertThat(NoisePlan.of(job("", epsilon, ""), "", 0.1, null).sums().ownSigma())
         .isEqualTo(sigma);
-    assertThat(new HeadNoise(job("", epsilon, SHARED)).epsilonWithoutTrust())
+    assertThat(new JobNoise(job("", epsilon, SHARED)).epsilonWithoutTrust())
         .isEqualTo(withoutTrust);
   }
 

@@ -24,8 +24,11 @@ enum RoundKind {
   NOISY_HEAD(
       tableHead("head: noisy, head-version: 2")
           + ", privacy: {protect: record, epsilon: 8, delta: 1.0e-5}"),
-  CONTINUED_HEAD(
-      pretrained("head-only")
+  JOINT_STEPS("""
+      rounds: 3, round: {cohort: 4, quorum: 3}, model: {from: writer, tuning: {kind: lora}},
+      local: {sample-rate: 0.1, learning-rate: 0.01}, privacy: {protect: record, epsilon: 8, delta: 1.0e-5}
+      """),
+CONTINUED_HEAD( pretrained("head-only")
           .replace("from: tiny", "from: earlier")
           .replace("solved", "continued")),
   TABLE_HEAD(tableHead("head: solved")),
@@ -64,7 +67,7 @@ enum RoundKind {
   }
 
   JobSpec job(Path directory, boolean masked) throws IOException {
-    UnequalReviews.writeEncoder(directory);
+    UnequalReviews.writeEncoder(directory); UnequalReviews.writeDecoder(directory);
     if (this == CONTINUED_HEAD) {
       writeEarlierModel(directory);
     }

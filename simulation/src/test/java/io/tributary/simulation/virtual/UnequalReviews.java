@@ -25,6 +25,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** Four sites of unequal size, and a tiny pretrained encoder. Only site d has the class z. */
 public final class UnequalReviews {
@@ -62,6 +64,32 @@ public final class UnequalReviews {
               .build();
       ModelExport.plan("tiny", config, ModelExport.Format.SAFETENSORS, WeightType.F32, tiny)
           .write(InitialWeights.create(config.layout(), 1), tiny);
+    }
+  }
+
+  static void writeDecoder(Path directory) throws IOException {
+    Path tiny = directory.resolve("writer");
+    if (Files.notExists(tiny)) {
+      TransformerConfig config = new TransformerConfig(256, 16, 1, 2, 64, 16);
+      ModelExport.plan("writer", config, ModelExport.Format.SAFETENSORS, WeightType.F32, tiny)
+          .write(InitialWeights.create(config.layout(), 1), tiny);
+    }
+  }
+
+  /** So many short texts without labels. */
+  static SiteData texts(Path directory, String site, int count) {
+    try {
+      Path file =
+          Files.writeString(
+              directory.resolve(site + "-texts.csv"),
+              "text\n"
+                  + IntStream.range(0, count)
+                      .mapToObj(i -> "note " + i + site + "\n")
+                      .collect(Collectors.joining()));
+      return SiteData.read(
+          Kinds.with(DataSource.of(file.toString()), "text", List.of("text")), null);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 

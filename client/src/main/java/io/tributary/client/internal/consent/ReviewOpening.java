@@ -6,7 +6,7 @@ import io.tributary.client.internal.analysis.ReleaseGate;
 import io.tributary.client.internal.terms.MetricNames;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.config.OneLine;
-import io.tributary.common.exchange.HeadNoise;
+import io.tributary.common.exchange.JobNoise;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.internal.DraftedSettings;
@@ -75,7 +75,7 @@ public final class ReviewOpening {
     for (Release release : program.releases()) {
       sentences.addAll(
           switch (release.payload()) {
-            case UPDATE, NOISY_UPDATE -> ofUpdates(job, release, leaving);
+            case UPDATE, NOISY_UPDATE, NOISY_GRADIENTS -> ofUpdates(job, release, leaving);
             case HEAD_SUMS, NOISY_HEAD_SUMS -> HeadSumsReview.sentences(job, release);
             case ANALYSIS_SUMS -> ofAnalysis(job);
           });
@@ -98,7 +98,7 @@ public final class ReviewOpening {
                 .formatted(
                     Sheet.number(job.privacy().epsilon()),
                     PrivacyAccount.shown(job.privacy().delta())));
-        new HeadNoise(job).trust().ifPresent(sentences::add);
+        new JobNoise(job).trust().ifPresent(sentences::add);
         DraftedSettings.caveat(DraftedSettings.of(job)).ifPresent(sentences::add);
       }
       sentences.add(

@@ -76,6 +76,9 @@ public record SiteHome(Path models, Path outbox, Path receipts, Path log) {
   /** Its privacy account has a plan whose shared noise opens only totals. */
   private static final String LAYOUT_6 = "tributary-site-6\n";
 
+  /** Its privacy account has a plan of joint steps with shared noise. */
+  private static final String LAYOUT_7 = "tributary-site-7\n";
+
   /** Had no account; it is upgraded. */
   private static final String OLDER_LAYOUT = "tributary-site-2\n";
 
@@ -116,6 +119,11 @@ public record SiteHome(Path models, Path outbox, Path receipts, Path log) {
   /** The same for what layout 5 does not know. */
   public static void requireLayout6(Path home) {
     raiseLayout(home, LAYOUT_6);
+  }
+
+  /** The same for what layout 6 does not know. */
+  public static void requireLayout7(Path home) {
+    raiseLayout(home, LAYOUT_7);
   }
 
   private static void raiseLayout(Path home, String layout) {
@@ -352,11 +360,11 @@ public record SiteHome(Path models, Path outbox, Path receipts, Path log) {
               + " is the site's home, delete this one file and start again: it is made anew, and"
               + " the waiting update, receipts and logs stay as they are. Nothing was changed");
     }
-    if (found.length() > LAYOUT_VERSION.length() || found.compareTo(LAYOUT_6) > 0) {
+    if (found.length() > LAYOUT_VERSION.length() || found.compareTo(LAYOUT_7) > 0) {
       throw new UserErrorException(
           Kind.REFUSED,
           "home %s has layout %s, newer than this program's %s: use the newer program that wrote it. Nothing was changed"
-              .formatted(home, found.strip(), LAYOUT_6.strip()));
+              .formatted(home, found.strip(), LAYOUT_7.strip()));
     } else if (found.compareTo(LAYOUT_VERSION) < 0) {
       throw new UserErrorException(
           Kind.REFUSED,

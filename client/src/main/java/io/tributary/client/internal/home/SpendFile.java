@@ -212,6 +212,7 @@ public final class SpendFile {
    * @param dataset null for the default one
    * @param source where that data set lay; null at a site that had no named ones
    * @param sums null without a noisy head
+   * @param ownSigma what the site adds of a joint step's noise; null unless the sites share it
    */
   public record Plan(
       String job,
@@ -225,7 +226,8 @@ public final class SpendFile {
       long heardMillis,
       String dataset,
       String source,
-      Sums sums) {
+      Sums sums,
+      Double ownSigma) {
     /** Returns the number of its rounds and exchanges. */
     public int length() {
       return sums == null ? rounds : sums.schedule().length();

@@ -11,7 +11,7 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.access.Role;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.exchange.HeadNoise;
+import io.tributary.common.exchange.JobNoise;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.JobYaml;
 import io.tributary.common.page.PageServer.Answer;
@@ -181,7 +181,7 @@ final class JobReviews {
         masks(job),
         "differential privacy at this site",
         job.protectsRecords()
-            ? Cell.of(new HeadNoise(job).epsilonText(), Look.GOOD)
+            ? Cell.of(new JobNoise(job).epsilonText(), Look.GOOD)
             : Cell.of("none", Look.WARN));
   }
 

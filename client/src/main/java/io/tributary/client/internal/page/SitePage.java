@@ -24,7 +24,7 @@ import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.UpdateTerms;
 import io.tributary.common.access.Role;
 import io.tributary.common.audit.Audit;
-import io.tributary.common.exchange.HeadNoise;
+import io.tributary.common.exchange.JobNoise;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.ScoreWords;
 import io.tributary.common.page.Metrics;
@@ -372,7 +372,7 @@ public final class SitePage implements PageServer.Subject {
                             terms.privacy() == null
                                 ? Cell.of("none: an update can betray its records", Look.WARN)
                                 : Cell.of(
-                                    new HeadNoise(terms.job()).epsilonText() + " for the whole job",
+                                    new JobNoise(terms.job()).epsilonText() + " for the whole job",
                                     Look.GOOD)))
             .orElseGet(
                 () ->

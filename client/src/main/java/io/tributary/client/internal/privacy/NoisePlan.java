@@ -5,7 +5,7 @@ import io.tributary.client.internal.home.SpendFile;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.Exchanges;
-import io.tributary.common.exchange.HeadNoise;
+import io.tributary.common.exchange.JobNoise;
 import io.tributary.common.exchange.NoisySchedule;
 import io.tributary.common.head.ClippedSums;
 import io.tributary.common.job.JobSpec;
@@ -45,7 +45,7 @@ public final class NoisePlan {
     return new SpendFile.Plan(
         jobDigest,
         sums != null
-            ? new HeadNoise(job).order()
+            ? new JobNoise(job).order()
             : Accountant.bestOrder(
                 order -> steps * Accountant.cost(rate, sigma, order), rules.delta()),
         job.rounds(),
@@ -57,7 +57,8 @@ public final class NoisePlan {
         0,
         job.dataset(),
         null,
-        sums);
+        sums,
+        sums == null && Exchanges.shareNoise(job) ? new JobNoise(job).ownSigma(sigma) : null);
   }
 
   /**
@@ -66,11 +67,11 @@ public final class NoisePlan {
   public static SpendFile.Plan ofLost(
       JobSpec job, String jobDigest, double rate, SiteBudget budget) {
     SpendFile.Plan plan = of(job, jobDigest, rate, budget);
-    return Exchanges.shareNoise(job)
+    return Exchanges.shareNoise(job) && plan.sums() != null
         ? Kinds.with(
             plan,
             "sums",
-            Kinds.with(plan.sums(), "own-sigma", new HeadNoise(job).ownSigma(plan.sums().sigma())))
+            Kinds.with(plan.sums(), "own-sigma", new JobNoise(job).ownSigma(plan.sums().sigma())))
         : plan;
   }
 
@@ -80,7 +81,7 @@ public final class NoisePlan {
   }
 
   private static SpendFile.Sums sums(JobSpec job, SiteBudget budget) {
-    HeadNoise noise = new HeadNoise(job);
+    JobNoise noise = new JobNoise(job);
     double sigma =
         Math.max(
             noise.sigma(),
@@ -96,7 +97,7 @@ public final class NoisePlan {
 
   /** Returns the noise with which the adapters keep to what the head leaves them. */
   private static double besideHead(JobSpec job, SiteBudget budget, double rate, long steps) {
-    double whole = steps / (1 - new HeadNoise(job).share());
+    double whole = steps / (1 - new JobNoise(job).share());
     DoublePredicate enough = within(job.privacy().epsilon(), job.privacy().delta(), rate, whole);
     return drawable(
         Accountant.leastNoise(

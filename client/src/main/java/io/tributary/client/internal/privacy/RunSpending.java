@@ -105,7 +105,8 @@ final class RunSpending {
   }
 
   boolean reliesOnOthers() {
-    return plan != null && plan.sums() != null && plan.sums().totalsOnly() != null;
+    return plan != null
+        && (plan.ownSigma() != null || (plan.sums() != null && plan.sums().totalsOnly() != null));
   }
 
   /** A record stands on one side in a run. */
@@ -136,7 +137,11 @@ final class RunSpending {
   }
 
   private double savedBySharing(int order) {
-    if (!hasNoisyHead()) {
+    if (plan != null && plan.ownSigma() != null) {
+      return steps.getOrDefault(new Step(plan.rate(), plan.sigma()), 0.0)
+          * (Accountant.cost(plan.rate(), plan.ownSigma(), order)
+              - Accountant.cost(plan.rate(), plan.sigma(), order));
+    } else if (!hasNoisyHead()) {
       return 0;
     }
     SpendFile.Sums sums = Objects.requireNonNull(plan).sums();

@@ -180,7 +180,7 @@ public final class SpendAccount {
   public synchronized void shown(SpendFile.Lost lost) throws IOException {
     shown.put(lost.run(), lost);
     if (file != null) {
-      requireLayoutFor(lost.plan().sums());
+      requireLayoutFor(lost.plan());
       file.keep(lost);
     }
   }
@@ -512,6 +512,13 @@ public final class SpendAccount {
     return sigma;
   }
 
+  /** Admits a joint step. Others may rely on its noise, so missed rounds do not lower it. */
+  public synchronized Plan jointStep(TaskId task, JobSpec job) {
+    Plan plan = unanswered(task).plan;
+    requireWithinJob(job, Line.train(task, plan.sigma(), plan.rate(), 1, LogEntry.NOTHING));
+    return plan;
+  }
+
   /** The noise of an exchange of a noisy head. */
   public synchronized SpendFile.Sums sumNoise(TaskId task, JobSpec job) {
     SpendFile.Sums sums = unanswered(task).nextSums();
@@ -718,9 +725,10 @@ public final class SpendAccount {
             heardMillis,
             plan.dataset(),
             plan.source(),
-            plan.sums());
+            plan.sums(),
+            plan.ownSigma());
     if (file != null) {
-      requireLayoutFor(plan.sums());
+      requireLayoutFor(plan);
       file.keep(name, heard);
     }
     run(name).plan = heard;
@@ -741,7 +749,12 @@ public final class SpendAccount {
 
   /** An older release would take a file with such a part for damaged. */
   private void requireLayoutFor(Record newPart) {
-    if (newPart instanceof SpendFile.Sums sums && sums.totalsOnly() != null) {
+    if (newPart instanceof Plan plan) {
+      if (plan.ownSigma() != null) {
+        SiteHome.requireLayout7(file.home());
+      }
+      requireLayoutFor(plan.sums());
+    } else if (newPart instanceof SpendFile.Sums sums && sums.totalsOnly() != null) {
       SiteHome.requireLayout6(file.home());
     } else if (newPart != null) {
       SiteHome.requireLayout5(file.home());

@@ -7,6 +7,7 @@ import io.tributary.client.internal.home.SpendFile.Plan;
 import io.tributary.client.internal.terms.PrivateTerms;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.exchange.PrivateOutlook;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.DraftedSettings;
@@ -81,8 +82,11 @@ record SpendForecast(
             : "A record is ONE row or text. If a person has several, state data.person in the"
                 + " site's file.");
     if (Exchanges.shareNoiseSafely(job)) {
+      double own = plan.sums() == null ? plan.ownSigma() : plan.sums().ownSigma();
       Plan alone =
-          Kinds.with(plan, "sums", Kinds.with(plan.sums(), "sigma", plan.sums().ownSigma()));
+          plan.sums() == null
+              ? Kinds.with(plan, "sigma", own)
+              : Kinds.with(plan, "sums", Kinds.with(plan.sums(), "sigma", own));
       IntToDoubleFunction withoutTrust =
           order ->
               new RunSpending().with(alone, alone.length(), order)
@@ -91,7 +95,7 @@ record SpendForecast(
           String.format(
               Locale.ROOT,
               "These epsilons rely on the trusted sites. This site's own noise is %.2f, by which what is spent and this job come to %.2f.",
-              plan.sums().ownSigma(),
+              own,
               Accountant.epsilon(withoutTrust, now.delta())));
     }
     PrivateOutlook.warning(
@@ -114,7 +118,16 @@ record SpendForecast(
               plan.sums().schedule().unitsIn(plan.length()),
               plan.sums().sigma()));
     }
-    if (Trait.LOCAL_STEPS.holdsFor(job)) {
+    if (JointSteps.areIn(job)) {
+      lines.add(
+          String.format(
+              Locale.ROOT,
+              "As options of `client budget --add`: --rate %s --steps 1 --rounds %d --noise %.2f --judge-noise %.2f",
+              plan.rate(),
+              plan.rounds(),
+              plan.sigma(),
+              plan.judgeSigma()));
+    } else if (Trait.LOCAL_STEPS.holdsFor(job)) {
       lines.add(
           String.format(
               Locale.ROOT,

@@ -18,6 +18,7 @@ import io.tributary.common.base.FittedRounds;
 import io.tributary.common.base.ProseRule;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.keys.SiteValues;
 import io.tributary.common.program.Disclosure;
@@ -180,7 +181,10 @@ public record CheckAnswers(JobSpec job, SitePolicy policy, Supplier<Optional<Sit
     CheckAnswer.Builder answer = sizeAndProse(job, data).toBuilder();
     try {
       conversations(job, true, () -> Optional.of(data)).ifPresent(answer::setConversations);
-    } catch (UserErrorException toldElsewhere) {
+      if (JointSteps.areIn(job)) {
+        answer.setUsableRows(Datasets.atSite(job, data, true).count());
+      }
+    } catch (UserErrorException | TaskRefusedException toldElsewhere) {
       // The first task gives the reason.
     }
     return answer.build();

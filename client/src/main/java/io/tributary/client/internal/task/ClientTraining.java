@@ -122,7 +122,10 @@ public final class ClientTraining {
     Payload payload = order.step().payload();
     // The coordinator hears at once that work has begun, not with the first step that is done.
     control.progress(
-        0, payload.isExchange() ? 0 : order.terms().plan().steps() * order.terms().job().passes());
+        0,
+        payload.isExchange() || payload == Payload.NOISY_GRADIENTS
+            ? 0
+            : order.terms().plan().steps() * order.terms().job().passes());
     if (!payload.hasNoise()) {
       return answer(order, payload, model, control);
     }
@@ -173,7 +176,8 @@ public final class ClientTraining {
               Trait.POOLED_CELLS.holdsFor(order.terms().job())
                   ? sums(order, masks, pooledSums(order, weights, control))
                   : sums(order, masks, headSums(order, weights, control));
-          case NOISY_HEAD_SUMS -> noisySums(order, masks, weights, control);
+          case NOISY_HEAD_SUMS -> noisySums(order, masks, noisy.headSums(order, weights, control));
+          case NOISY_GRADIENTS -> noisySums(order, masks, noisy.gradients(order, weights, control));
           case ANALYSIS_SUMS -> sums(order, masks, analysisSums(order, weights, control));
         };
     control.checkNotCancelled();
@@ -213,9 +217,7 @@ public final class ClientTraining {
         update.charge());
   }
 
-  private Answer noisySums(TaskOrder order, MaskedRound masks, float[] weights, TaskControl control)
-      throws IOException {
-    NoisyAnswers.Unpaid<long[]> sums = noisy.headSums(order, weights, control);
+  private Answer noisySums(TaskOrder order, MaskedRound masks, NoisyAnswers.Unpaid<long[]> sums) {
     return new Answer(order, sums(order, masks, sums.values()).content(), Map.of(), sums.charge());
   }
 

@@ -28,6 +28,7 @@ import io.tributary.training.PrivateSteps;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.DoubleStream;
 import org.jspecify.annotations.NullMarked;
 
@@ -69,6 +70,20 @@ final class NoisyAnswers {
                     terms.rate(),
                     terms.job().local().steps(),
                     update.manifest().digest())));
+  }
+
+  Unpaid<long[]> gradients(TaskOrder order, float[] weights, TaskControl control) {
+    PrivateTerms terms = order.terms().privacy();
+    SpendFile.Plan plan = storage.account(site).jointStep(order.id(), terms.job());
+    double own = Objects.requireNonNullElse(plan.ownSigma(), plan.sigma());
+    double[] noisy =
+        new PrivateWork(order.id().round(), order.stage(), own, 0).run(terms, weights, control);
+    return new Unpaid<>(
+        DoubleStream.of(noisy).mapToLong(whole -> (long) whole).toArray(),
+        update ->
+            charge(
+                SpendFile.Line.train(
+                    order.id(), plan.sigma(), plan.rate(), 1, update.manifest().digest())));
   }
 
   Unpaid<long[]> headSums(TaskOrder order, float[] weights, TaskControl control)

@@ -4,6 +4,7 @@ import io.tributary.client.internal.terms.PrivateTerms;
 import io.tributary.client.train.PrivateData;
 import io.tributary.client.train.TaskControl;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.exchange.NoisySchedule;
 import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
@@ -42,11 +43,11 @@ public record PrivateWork(int sequence, @Nullable Stage stage, double sigma, dou
         : runHere(terms, weights, control);
   }
 
-  /** Returns an update, a head's sums, or the sums of losses and scores. */
+  /** Returns an update, a sum of gradients, a head's sums, or the sums of losses and scores. */
   public double[] runHere(PrivateTerms terms, float[] weights, TaskControl control) {
     JobSpec job = terms.job();
     int[][] records = stage == null ? terms.split().heldOut() : terms.split().training();
-    long total = trains() ? job.local().steps() : records.length;
+    long total = trains() && !JointSteps.areIn(job) ? job.local().steps() : records.length;
     AtomicInteger failures = new AtomicInteger();
     BiConsumer<Integer, RuntimeException> failed =
         (row, failure) -> {
@@ -68,7 +69,7 @@ public record PrivateWork(int sequence, @Nullable Stage stage, double sigma, dou
             model ->
                 result.set(
                     compute(
-                        job,
+                        terms,
                         new PrivateSteps(job, model, records, failed),
                         done -> control.progress(done, total))));
     return Objects.requireNonNull(result.get());
@@ -78,11 +79,15 @@ public record PrivateWork(int sequence, @Nullable Stage stage, double sigma, dou
     return stage != null && !stage.isExchange();
   }
 
-  private double[] compute(JobSpec job, PrivateSteps steps, LongConsumer progress) {
+  private double[] compute(PrivateTerms terms, PrivateSteps steps, LongConsumer progress) {
+    JobSpec job = terms.job();
     if (stage == null) {
       return LongStream.of(steps.evaluate(sigma, scoreSigma, progress)).asDoubleStream().toArray();
     } else if (stage.isExchange()) {
       return steps.headSums(stage, NoisySchedule.of(job).encodes(sequence), sigma, progress);
+    } else if (JointSteps.areIn(job)) {
+      double rate = JointSteps.drawnRate(job, terms.split().training().length);
+      return LongStream.of(steps.gradientSum(rate, sigma, progress)).asDoubleStream().toArray();
     }
     float[] delta =
         steps.train(job.local().learningRate(stage.round(), job.rounds()), sigma, progress);

@@ -2,12 +2,13 @@ package io.tributary.client.internal.terms;
 
 import io.tributary.client.data.Records;
 import io.tributary.client.train.PrivateData;
+import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.job.JobSpec;
 
 /** A private job, with this site's records and their split. */
 public record PrivateTerms(JobSpec job, PrivateData data, Records.Split split) {
   public double rate() {
-    return Math.min(1, (double) job.local().batchSize() / split.training().length);
+    return JointSteps.chargedRate(job, split.training().length);
   }
 
   /**

@@ -6,6 +6,7 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.algorithm.Algorithm;
 import io.tributary.common.algorithm.UpdateRefusedException;
 import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.TaskJobs;
 import io.tributary.common.masks.Members;
@@ -58,6 +59,11 @@ public record UpdateTerms(JobSpec job, LocalPlan plan, int chunkBytes, PrivateTe
 
   /** What happens to an update on the way, one line a stage, in order. */
   public List<String> transformations() {
+    if (JointSteps.areIn(job)) {
+      return List.of(
+          "private: a secret sample, each record's gradient clipped, their sum rounded to whole numbers, noise added"
+              + (job.masksUpdates() ? ", and hidden under a new mask" : ""));
+    }
     List<String> stages = new ArrayList<>(job.pipeline().describe());
     if (job.update().encoding().feedsErrorBack()) {
       stages.add(

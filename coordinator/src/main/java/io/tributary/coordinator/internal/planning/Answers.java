@@ -70,6 +70,15 @@ public record Answers(SortedMap<String, SiteAnswer> bySite) {
     return all;
   }
 
+  /** Returns the records of the sites that may accept, as far as they tell them. */
+  double records() {
+    return bySite.values().stream()
+        .filter(answer -> answer.willingness().mayAccept())
+        .flatMap(answer -> Stream.ofNullable(answer.check().usableRows()))
+        .mapToDouble(count -> Math.max(0, count))
+        .sum();
+  }
+
   long largestSite() {
     return bySite.values().stream().mapToLong(SiteAnswer::roughExamples).max().orElse(0);
   }

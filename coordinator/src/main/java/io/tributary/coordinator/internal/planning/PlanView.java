@@ -89,6 +89,7 @@ public record PlanView(
     if (records.size() >= Math.max(checks.size(), job.round().cohort())) {
       PrivateOutlook.warning(job, records).ifPresent(warnings::add);
     }
+    PrivateOutlook.sharing(job, job.round().cohort()).ifPresent(notes::add);
     boolean ready = answers.sites(Willingness.ACCEPTS::equals).size() >= job.round().quorum();
     return new PlanView(
         plan instanceof Plan.Refuse ? Outcome.REFUSE : ready ? Outcome.RUN : Outcome.WAIT,

@@ -5,6 +5,7 @@ import io.tributary.common.base.FittedRounds;
 import io.tributary.common.base.ProseRule;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.history.PlanNote;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.ValidationJob;
@@ -91,7 +92,8 @@ public final class Planner {
     return !job.fallbacks().isEmpty()
         || job.takesAllSites()
         || job.hasOpenRounds()
-        || job.hasOpenSteps();
+        || job.hasOpenSteps()
+        || job.hasOpenRate();
   }
 
   /** Returns the job that would run if all connected sites accepted it. */
@@ -238,8 +240,15 @@ public final class Planner {
     return knownToAll(job).stream().map(cohort(job)::draft).toList();
   }
 
-  /** Fits open rounds, and then a small site's steps, to the largest site. */
+  /**
+   * Fits an open sample rate to all sites, or open rounds and a small site's steps to the largest.
+   */
   private Submission sized(Submission job) {
+    if (job.hasOpenRate() && JointSteps.areIn(draft(job, facts))) {
+      return sizedIfAllowed(
+          job,
+          JointSteps.withRate(job.job(), JointSteps.rateFor(job.job(), askDraft(job).records())));
+    }
     Submission fitted =
         job.hasOpenRounds()
             ? sizedIfAllowed(

@@ -7,7 +7,7 @@ import static io.tributary.common.page.Sheet.row;
 import io.tributary.common.analysis.report.ScoreSections;
 import io.tributary.common.base.JobMethod;
 import io.tributary.common.config.OneLine;
-import io.tributary.common.exchange.HeadNoise;
+import io.tributary.common.exchange.JobNoise;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.internal.JobYaml;
@@ -298,9 +298,9 @@ public final class JobFigures {
    */
   private String spent(int evaluations) {
     PrivacyRules rules = job.privacy();
-    if (RoundProgram.of(job).sends(Payload.NOISY_HEAD_SUMS)) {
+    if (RoundProgram.of(job).sends(Payload.NOISY_HEAD_SUMS) || Trait.SHARED_NOISE.holdsFor(job)) {
       return "in this job alone, up to %s (delta %s)"
-          .formatted(new HeadNoise(job).epsilonText(), Sheet.number(rules.delta()));
+          .formatted(new JobNoise(job).epsilonText(), Sheet.number(rules.delta()));
     }
     double sigma =
         Accountant.leastNoise(rules.epsilon(), rules.delta(), 1, job.rounds() + 1)

@@ -6,6 +6,7 @@ import io.tributary.common.base.FineTuningDefaults.NewDefault.Release;
 import io.tributary.common.base.PyTorchDescription;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.head.NoisyVersion;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.ModelSpec;
@@ -68,6 +69,7 @@ public record SiteVersion(List<String> capabilities) {
               "the job keys dataset, sites, purpose and reference",
               SiteVersion::statesStudy),
           new Need(Caller.PRIVATE_RECORDS, JobSpec::protectsRecords),
+          new Need(Caller.JOINT_STEPS, "the job key local.sample-rate", JointSteps::areIn),
           new Need(Caller.MASKED_SUMS, JobSpec::masksUpdates),
           new Need(Caller.ANALYSES, job -> job.analysis() != null),
           new Need(

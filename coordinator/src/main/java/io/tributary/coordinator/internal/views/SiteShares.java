@@ -6,8 +6,6 @@ import io.tributary.common.algorithm.NormClippedMean;
 import io.tributary.common.algorithm.UnweightedMean;
 import io.tributary.common.algorithm.WeightedMean;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.program.Payload;
-import io.tributary.common.program.RoundProgram;
 import io.tributary.common.program.Trait;
 import io.tributary.common.receipts.StatementBodies;
 import io.tributary.common.receipts.StatementException;
@@ -117,7 +115,7 @@ public final class SiteShares {
   private static Optional<String> whyWithheld(JobSpec job) {
     if (!Trait.LOCAL_STEPS.holdsFor(job)) {
       return Optional.of(
-          RoundProgram.of(job).sends(Payload.NOISY_HEAD_SUMS)
+          job.protectsRecords()
               ? "the job adds up noisy sums over records"
               : "the job adds up sums over records, and records no site's size");
     }

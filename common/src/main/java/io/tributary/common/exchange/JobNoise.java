@@ -3,14 +3,15 @@ package io.tributary.common.exchange;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.privacy.Accountant;
+import io.tributary.common.privacy.NoisySum;
 import java.math.BigDecimal;
 import java.util.Optional;
 
 /**
- * How a job with a noisy head divides its epsilon. It follows from the job alone, so sites that
- * share their noise know each other's.
+ * How a job with a noisy head or joint steps spends its epsilon. It follows from the job alone, so
+ * sites that share their noise know each other's.
  */
-public record HeadNoise(JobSpec job) {
+public record JobNoise(JobSpec job) {
   /** The head's share of the Rényi cost where adapters are trained too. */
   private static final double BESIDE_ADAPTERS = 0.5;
 
@@ -22,7 +23,7 @@ public record HeadNoise(JobSpec job) {
 
   /** Returns the share of the Rényi cost that the exchanges get. */
   public double share() {
-    return Exchanges.areAllOf(job) ? 1 : BESIDE_ADAPTERS;
+    return Exchanges.areAllOf(job) || JointSteps.areIn(job) ? 1 : BESIDE_ADAPTERS;
   }
 
   /** Returns the order at which the job's epsilon is checked. */
@@ -30,8 +31,11 @@ public record HeadNoise(JobSpec job) {
     return Accountant.budgetOrder(job.privacy().epsilon(), job.privacy().delta());
   }
 
-  /** Returns the cost of all exchanges, if one unit has this noise. */
+  /** Returns the cost of all exchanges or joint steps, if one unit or step has this noise. */
   public double cost(double sigma, int order) {
+    if (JointSteps.areIn(job)) {
+      return job.rounds() * Accountant.cost(job.local().sampleRate(), sigma, order);
+    }
     NoisySchedule schedule = NoisySchedule.of(job);
     return schedule.unitsIn(schedule.length()) * Accountant.cost(1, sigma, order);
   }
@@ -41,6 +45,10 @@ public record HeadNoise(JobSpec job) {
    * infinite if none does.
    */
   public double sigma(double epsilon, double delta) {
+    if (JointSteps.areIn(job)) {
+      return Accountant.leastNoise(epsilon, delta, job.local().sampleRate(), job.rounds())
+          .orElse(Double.POSITIVE_INFINITY);
+    }
     int order = Accountant.budgetOrder(epsilon, delta);
     double room = share() * Accountant.capacity(epsilon, delta, order);
     return Accountant.leastNoise(sigma -> cost(sigma, order) <= room)
@@ -60,7 +68,14 @@ public record HeadNoise(JobSpec job) {
   /** Returns the noise that a site adds itself, for a total that may exceed the job's. */
   public double ownSigma(double total) {
     double ofOthers = sigma() * sigma() * (sharers() - 1) / sharers();
-    return sharers() == 1 ? total : Math.max(MIN_SIGMA, Math.sqrt(total * total - ofOthers));
+    return sharers() == 1 ? total : Math.max(minSigma(), Math.sqrt(total * total - ofOthers));
+  }
+
+  /** Adapters have many values and so fine units, of which a smaller share is wide enough. */
+  private double minSigma() {
+    return JointSteps.areIn(job)
+        ? 20 / NoisySum.scale(job.updateLayout().trainableCount())
+        : MIN_SIGMA;
   }
 
   /** Returns the epsilon that a site's own noise gives, in whole hundredths. */
@@ -70,9 +85,9 @@ public record HeadNoise(JobSpec job) {
       return rules.epsilon();
     }
     double own = ownSigma(sigma());
-    int checked = order();
+    int checked = JointSteps.areIn(job) ? Integer.MAX_VALUE : order();
     // The adapters' cost is known only at that order, and is no higher at a lower one.
-    double adapters = (1 - share()) * Accountant.capacity(rules.epsilon(), rules.delta(), checked);
+    double adapters = (1 - share()) * Accountant.capacity(rules.epsilon(), rules.delta(), order());
     double epsilon =
         Accountant.epsilon(
             order -> order > checked ? Double.POSITIVE_INFINITY : cost(own, order) + adapters,
