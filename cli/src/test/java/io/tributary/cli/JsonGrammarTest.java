@@ -19,7 +19,7 @@ import io.tributary.training.decode.ByteText;
 import io.tributary.training.decode.GeneratedText;
 import io.tributary.training.decode.GenerationSettings;
 import io.tributary.training.decode.TokenChoice.SamplingSettings;
-import io.tributary.training.decode.internal.Continuation;
+import io.tributary.training.decode.internal.texts.Continuation;
 import io.tributary.training.grammar.Grammar;
 import io.tributary.training.grammar.JsonSchema;
 import io.tributary.training.tokens.ByteTokenizer;

@@ -1,6 +1,6 @@
 package io.tributary.training.decode;
 
-import io.tributary.training.decode.internal.Continuation;
+import io.tributary.training.decode.internal.texts.Continuation;
 import io.tributary.training.engine.DecodingEngine;
 import java.util.ArrayList;
 import java.util.Arrays;

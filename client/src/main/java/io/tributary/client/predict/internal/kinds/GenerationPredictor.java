@@ -10,7 +10,7 @@ import io.tributary.training.chat.ToolCall;
 import io.tributary.training.decode.GeneratedText;
 import io.tributary.training.decode.GenerationSettings;
 import io.tributary.training.decode.TokenChoice;
-import io.tributary.training.decode.internal.DecodingLoop;
+import io.tributary.training.decode.internal.texts.DecodingLoop;
 import io.tributary.training.grammar.JsonSchema;
 import java.util.Iterator;
 import java.util.LinkedHashMap;

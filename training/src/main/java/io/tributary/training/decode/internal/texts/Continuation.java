@@ -1,11 +1,11 @@
-package io.tributary.training.decode.internal;
+package io.tributary.training.decode.internal.texts;
 
 import io.tributary.training.decode.GeneratedText;
 import io.tributary.training.decode.GenerationSettings;
 import io.tributary.training.decode.TokenChoice.SamplingSettings;
 import io.tributary.training.decode.TokenSampler;
 import io.tributary.training.decode.TokenText;
-import io.tributary.training.decode.internal.GrowingText.CharacterStream;
+import io.tributary.training.decode.internal.texts.GrowingText.CharacterStream;
 import io.tributary.training.engine.DecodingEngine;
 import io.tributary.training.engine.RunningBatch;
 import java.util.concurrent.CompletableFuture;

@@ -1,4 +1,4 @@
-package io.tributary.training.decode.internal;
+package io.tributary.training.decode.internal.texts;
 
 import io.tributary.training.decode.GeneratedText;
 import io.tributary.training.decode.GeneratedText.Ending;

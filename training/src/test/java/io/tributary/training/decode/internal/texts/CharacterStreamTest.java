@@ -1,9 +1,9 @@
-package io.tributary.training.decode.internal;
+package io.tributary.training.decode.internal.texts;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tributary.training.decode.internal.GrowingText.CharacterStream;
+import io.tributary.training.decode.internal.texts.GrowingText.CharacterStream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;

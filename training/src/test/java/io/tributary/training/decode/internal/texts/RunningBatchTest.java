@@ -1,4 +1,4 @@
-package io.tributary.training.decode.internal;
+package io.tributary.training.decode.internal.texts;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
