@@ -55,7 +55,8 @@ final class Served implements AutoCloseable {
 
   /** Sends a request, and leaves its answer unread. */
   Socket begin(String host, String path, String body) throws IOException {
-    Socket socket = new Socket(InetAddress.getLoopbackAddress(), URI.create(server.url()).getPort());
+    Socket socket =
+        new Socket(InetAddress.getLoopbackAddress(), URI.create(server.url()).getPort());
     socket
         .getOutputStream()
         .write(

@@ -185,7 +185,8 @@ final class CoordinatorCommand extends Noun {
     }
 
     private static Latest line(CoordinatorServer server, Optional<JobSpec> job) {
-      JobLine line = new JobLine(job.map(spec -> spec.round().cohort()).orElse(0)); job.ifPresent(line::follows);
+      JobLine line = new JobLine(job.map(spec -> spec.round().cohort()).orElse(0));
+      job.ifPresent(line::follows);
       return new Latest(
           Activity.working("starting the coordinator"),
           () ->

@@ -97,7 +97,8 @@ final class JobWatch {
         && spec != null
         && job.status().history().stream()
             .anyMatch(round -> round.heldOut() != null && round.heldOut().privacy() != null)) {
-      privateJob = spec.get(); line.follows(privateJob);
+      privateJob = spec.get();
+      line.follows(privateJob);
     }
     return job;
   }

@@ -88,7 +88,25 @@ class JointStepsJobTest extends VirtualFederation {
     engine.close();
   }
 
-  private record Counting(Layout layout, float[] parameters) implements RecordModel {
+  private static final class Counting implements RecordModel {
+    private final Layout layout;
+    private final float[] parameters;
+
+    Counting(Layout layout, float[] parameters) {
+      this.layout = layout;
+      this.parameters = parameters;
+    }
+
+    @Override
+    public Layout layout() {
+      return layout;
+    }
+
+    @Override
+    public float[] parameters() {
+      return parameters;
+    }
+
     @Override
     public void addGradient(int row, RandomGenerator random, NoisySum sum) {
       float[] gradient = new float[parameters.length];

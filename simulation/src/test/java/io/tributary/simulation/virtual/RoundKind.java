@@ -24,11 +24,13 @@ enum RoundKind {
   NOISY_HEAD(
       tableHead("head: noisy, head-version: 2")
           + ", privacy: {protect: record, epsilon: 8, delta: 1.0e-5}"),
-  JOINT_STEPS("""
+  JOINT_STEPS(
+      """
       rounds: 3, round: {cohort: 4, quorum: 3}, model: {from: writer, tuning: {kind: lora}},
       local: {sample-rate: 0.1, learning-rate: 0.01}, privacy: {protect: record, epsilon: 8, delta: 1.0e-5}
       """),
-CONTINUED_HEAD( pretrained("head-only")
+  CONTINUED_HEAD(
+      pretrained("head-only")
           .replace("from: tiny", "from: earlier")
           .replace("solved", "continued")),
   TABLE_HEAD(tableHead("head: solved")),
@@ -67,7 +69,8 @@ CONTINUED_HEAD( pretrained("head-only")
   }
 
   JobSpec job(Path directory, boolean masked) throws IOException {
-    UnequalReviews.writeEncoder(directory); UnequalReviews.writeDecoder(directory);
+    UnequalReviews.writeEncoder(directory);
+    UnequalReviews.writeDecoder(directory);
     if (this == CONTINUED_HEAD) {
       writeEarlierModel(directory);
     }

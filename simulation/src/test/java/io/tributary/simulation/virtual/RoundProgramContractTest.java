@@ -121,7 +121,8 @@ class RoundProgramContractTest extends VirtualFederation {
             uploads
                 .computeIfAbsent(site + offer.getKey().getRound(), any -> new HashSet<>())
                 .add(offer.getUpdate().toByteString());
-            if (kind == RoundKind.NOISY_HEAD || kind == RoundKind.JOINT_STEPS) { assertThat(account(site).statement().runs().get(0).updates())
+            if (kind == RoundKind.NOISY_HEAD || kind == RoundKind.JOINT_STEPS) {
+              assertThat(account(site).statement().runs().get(0).updates())
                   .as("charged before it leaves")
                   .isEqualTo(offer.getKey().getRound());
             }

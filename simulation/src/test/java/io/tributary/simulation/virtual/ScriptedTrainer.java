@@ -112,7 +112,12 @@ final class ScriptedTrainer implements LocalTrainer {
 
   @Override
   public PrivateData records(JobSpec job) {
-    return new ModelTrainer(engine, job.model().base() == null ? SiteData.read(table, null) : UnequalReviews.texts(home.getParent(), "site-" + number, 150)).records(job);
+    return new ModelTrainer(
+            engine,
+            job.model().base() == null
+                ? SiteData.read(table, null)
+                : UnequalReviews.texts(home.getParent(), "site-" + number, 150))
+        .records(job);
   }
 
   @Override

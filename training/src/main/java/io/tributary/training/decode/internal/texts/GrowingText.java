@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** One text while it grows: its tokens, its bytes, and whether it has ended. */
 public final class GrowingText {
@@ -23,7 +24,7 @@ public final class GrowingText {
   private final List<Integer> tokens;
   private byte[] bytes;
   private int length;
-  private Ending ending;
+  private @Nullable Ending ending;
 
   public GrowingText(TokenText vocabulary, GenerationSettings settings, int[] prompt) {
     this.vocabulary = vocabulary;
