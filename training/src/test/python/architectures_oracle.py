@@ -1,6 +1,6 @@
 """Writes tiny random checkpoints, then holds each export that TorchEngineTest names against transformers and PEFT.
 
-It also runs the memory checks, which would otherwise import the libraries once more.
+It also runs the checks of memory and sharing, which would otherwise import the libraries once more.
 """
 
 import json
@@ -9,6 +9,7 @@ import traceback
 from pathlib import Path
 
 import memory_checks
+import sharing_checks
 import tokenizers
 import torch
 import transformers as hf
@@ -121,7 +122,7 @@ if __name__ == "__main__":
             if name == "export":
                 check(Path(argument))
             else:
-                getattr(memory_checks, name)(Path(argument))
+                {**vars(memory_checks), **vars(sharing_checks)}[name](Path(argument))
             print("agrees", flush=True)
         except (AssertionError, AttributeError, LookupError, MemoryError, OSError, RuntimeError, TypeError, ValueError):
             print(repr(traceback.format_exc()), flush=True)

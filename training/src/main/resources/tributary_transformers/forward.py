@@ -1,5 +1,6 @@
 """Logits and losses of examples, for any architecture and head."""
 
+import copy
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack
 from typing import Any
@@ -35,7 +36,7 @@ def blocks(module: torch.nn.Module) -> Iterator[torch.nn.Module]:
 
 
 class Forward:
-    """An example has `tokens`, `types`, `source`, `targets` and `values`."""
+    """An example has `tokens`, `types`, `source`, `targets` and `values`. It may go on from a `cache` of `cached` tokens."""
 
     def __init__(self, model: Any, head: str) -> None:
         self.model, self.head, self.text = model, head, model.config.get_text_config()
@@ -122,6 +123,11 @@ class Forward:
             inputs["token_type_ids"] = self.padded([each["types"] for each in examples], 0)
         if getattr(self.text, "use_cache", False):
             inputs["use_cache"] = False
+        if "cache" in examples[0]:
+            cache = copy.deepcopy(examples[0]["cache"])
+            cache.reorder_cache(torch.zeros(len(examples), dtype=torch.long, device=self.model.device))
+            mask = functional.pad(inputs["attention_mask"], (examples[0]["cached"], 0), value=1)
+            inputs.update(past_key_values=cache, attention_mask=mask, use_cache=True)
         return inputs
 
     def run(self, inputs: Json, asked: torch.Tensor, before_head: RowHook = lambda rows: rows) -> tuple[torch.Tensor, Any]:

@@ -10,7 +10,8 @@ import torch
 import transformers
 from torch.nn import functional
 
-from . import Json, RefusedError, checkpoint, nf4
+from . import Json, RefusedError, checkpoint, is_out_of_memory, nf4
+from .beginnings import Beginnings
 from .decoding import Decoder
 from .describe import describe
 from .export import export, tokenizer_class
@@ -33,6 +34,7 @@ class Loaded:
         self.forward = forward_of(self.tuned.model, order["source"])
         self.forward.choose_shortcuts()
         self.memory, self.outputs = Memory(self.forward), order["source"]["outputs"] or 0
+        self.beginnings = Beginnings(self.forward)
         self.decoder: Decoder | None = None
 
     def answer(self, word: str, body: Json) -> tuple[Json, torch.Tensor]:
@@ -88,14 +90,15 @@ class Loaded:
         """The summed loss, and for each target whether it is the likeliest token."""
         total = torch.zeros((), dtype=torch.float64)
         by_example: dict[int, torch.Tensor] = {}
-        for indices in self.forward.micro_batches(body["examples"]):
-            examples = [body["examples"][index] for index in indices]
-            hits = []
-            for logits, targets in self.memory.chunks.of(examples):
-                total += functional.cross_entropy(logits, targets, reduction="sum").cpu()
-                hits.append((logits.argmax(1) == targets).cpu())
-            counts = [sum(target != NO_TARGET for target in example["targets"]) for example in examples]
-            by_example.update(zip(indices, torch.split(torch.cat(hits), counts), strict=True))
+        for places, group in self.beginnings.groups(body["examples"]):
+            for indices in self.forward.micro_batches(group):
+                examples = [group[index] for index in indices]
+                hits = []
+                for logits, targets in self.memory.chunks.of(examples):
+                    total += functional.cross_entropy(logits, targets, reduction="sum").cpu()
+                    hits.append((logits.argmax(1) == targets).cpu())
+                counts = [sum(target != NO_TARGET for target in example["targets"]) for example in examples]
+                by_example.update(zip([places[index] for index in indices], torch.split(torch.cat(hits), counts), strict=True))
         right = [hit for index in sorted(by_example) for hit in by_example[index].tolist()]
         return {"loss": total.item() if total.isfinite() else None, "right": right}, NOTHING
 
@@ -104,9 +107,22 @@ class Loaded:
         """The likeliest token at each target of one example."""
         return {"tokens": [token for logits, _ in self.memory.chunks.of(body["examples"]) for token in logits.argmax(1).tolist()]}, NOTHING
 
-    def next(self, body: Json) -> tuple[Json, torch.Tensor]:
+    def decoder_for(self, body: Json) -> Decoder:
         self.decoder = self.decoder or Decoder(self.forward, body["cached"])
-        return {}, self.decoder.next([(tuple(each["source"]), tuple(each["tokens"])) for each in body["texts"]])
+        return self.decoder
+
+    def room(self, body: Json) -> tuple[Json, torch.Tensor]:
+        return {"positions": self.decoder_for(body).positions}, NOTHING
+
+    def next(self, body: Json) -> tuple[Json, torch.Tensor]:
+        decoder = self.decoder_for(body)
+        while True:
+            try:
+                return {}, decoder.next([(tuple(each["source"]), tuple(each["tokens"])) for each in body["texts"]])
+            except (MemoryError, RuntimeError) as error:
+                if not is_out_of_memory(error) or not decoder.halve():
+                    raise
+            release()
 
     def export(self, body: Json) -> tuple[Json, torch.Tensor]:
         export(self.tuned, self.forward, body)
@@ -161,5 +177,6 @@ class Session:
         else:
             if given:
                 self.loaded.tuned.assign(values)
+                self.loaded.beginnings.forget()
             answer, result = self.loaded.answer(word, body)
         return answer, result.cpu().contiguous().view(-1).numpy().data

@@ -46,6 +46,14 @@ public final class TorchDecoder implements DecodingEngine {
     this.model = new TorchModel(runtime, config, ComputeThreads.count(), TorchModel.Use.INFERENCE);
   }
 
+  /** How many tokens of all texts together the memory of its device holds. */
+  public long maxPositions() {
+    return model
+        .ask("room", Map.of("cached", cached), parameters, TorchProcess.NOTHING)
+        .required("positions")
+        .asLong();
+  }
+
   @Override
   public int vocabularySize() {
     return config.vocabularySize();

@@ -374,10 +374,17 @@ class TorchEngineTest {
     "a_gpu_without_bfloat16_takes_float16_and_keeps_small_gradients, qwen2",
     "an_overflow_of_float16_costs_no_step_and_leaves_no_trace_in_the_next, qwen2",
     "another_error_is_not_tried_again, gemma2",
+    "unequal_prompts_share_every_step_and_keep_their_logits, gemma2",
+    "unequal_prompts_share_every_step_and_keep_their_logits, gpt2",
+    "unequal_prompts_share_every_step_and_keep_their_logits, mixtral",
+    "unequal_prompts_share_every_step_and_keep_their_logits, t5",
+    "a_full_device_answers_in_smaller_batches, gemma2",
+    "a_shared_beginning_is_scored_once_for_the_same_weights, gemma2",
+    "a_shared_beginning_is_scored_once_for_the_same_weights, gpt2",
     "the_trial_has_the_whole_context_and_turns_checkpointing_on_before_it_fails, gemma2"
   })
   @Tag("heavy")
-  void theProcessPassesItsMemoryCheck(String check, String type) throws IOException {
+  void theProcessPassesItsCheck(String check, String type) throws IOException {
     assertOracleAgrees(check, directory.resolve(type));
   }
 

@@ -2,10 +2,13 @@ package io.tributary.training.decode.internal.texts;
 
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.engine.ContextWindows;
 import io.tributary.training.engine.DecodingEngine;
 import io.tributary.training.engine.KeptEngine;
 import io.tributary.training.engine.RunningBatch;
+import io.tributary.training.torch.LocalTorch;
+import io.tributary.training.torch.TorchDecoder;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 final class RestartedBatch implements RunningBatch {
 
-  /** Bounds the prompts and answers of a batch together. */
+  /** Bounds the prompts and answers of a batch together, unless the engine knows better. */
   private static final long MAX_POSITIONS = 8_192;
 
   /** A new batch may compute the running texts anew, so texts join only after so many steps. */
@@ -35,13 +38,27 @@ final class RestartedBatch implements RunningBatch {
   private @Nullable DecodingEngine engine;
   private int[] chosen = {};
   private int steps;
+  private long maxPositions = MAX_POSITIONS;
 
   RestartedBatch(
       TextModelConfig config, float[] parameters, int positions, DecodingEngine.Factory engines) {
     this.config = config;
     this.parameters = parameters;
     this.positions = positions;
-    this.engines = new KeptEngine(engines);
+    this.engines =
+        new KeptEngine(
+            (model, weights, sequences) -> {
+              DecodingEngine opened = engines.open(model, weights, sequences);
+              if (opened instanceof TorchDecoder torch) {
+                maxPositions = torch.maxPositions();
+              }
+              return opened;
+            });
+    if (config instanceof TransformerConfig tuned
+        && tuned.base() != null
+        && LocalTorch.computes(tuned)) {
+      this.engines.open(config, parameters, DecodingLoop.MAX_RUNNING);
+    }
   }
 
   @Override
