@@ -104,7 +104,10 @@ public final class TrainingEngine implements AutoCloseable {
     this.engines = (model, size, trains) -> ModelEngines.open(model, size, trains, precision);
   }
 
-  /** See {@link FineTuningEngine#borrowIdleCores}. Call it before the first task. */
+  /**
+   * Lets a pretrained model use so many times the threads, which changes no bit. Call it before the
+   * first task.
+   */
   public void borrowIdleCores(IntSupplier factor) {
     coreFactor = factor;
   }
@@ -138,6 +141,7 @@ public final class TrainingEngine implements AutoCloseable {
     } else {
       ComputeThreads.useInJava(threads);
     }
+    ComputeThreads.borrowOnThisThread(model.base() == null ? () -> 1 : coreFactor);
     if (!model.equals(config)) {
       close();
       config = model;

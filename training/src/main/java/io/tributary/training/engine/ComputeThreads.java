@@ -1,5 +1,6 @@
 package io.tributary.training.engine;
 
+import java.util.function.IntSupplier;
 import org.nd4j.linalg.factory.Nd4j;
 import org.nd4j.nativeblas.NativeOps;
 import org.nd4j.nativeblas.NativeOpsHolder;
@@ -19,6 +20,8 @@ public final class ComputeThreads {
 
   /** Takes the place of the process's number, on the threads that have one. */
   private static final ThreadLocal<Integer> OWN_COUNT = new ThreadLocal<>();
+
+  private static final ThreadLocal<IntSupplier> BORROWED = ThreadLocal.withInitial(() -> () -> 1);
 
   /** OpenMP keeps a number for each thread, and only ND4J could read it. */
   private static final ThreadLocal<Integer> OPEN_MP =
@@ -103,6 +106,16 @@ public final class ComputeThreads {
     return own == null ? count : own;
   }
 
+  /** Lets the calling thread's loops use so many times its number, which changes no bit. */
+  public static void borrowOnThisThread(IntSupplier factor) {
+    BORROWED.set(factor);
+  }
+
+  /** The number with the idle cores of this moment. No result may depend on it. */
+  public static int available() {
+    return count() * BORROWED.get().getAsInt();
+  }
+
   /** Splits a loop over single values, if they are many. */
   public static void splitValues(int from, int to, Stretch loop) {
     splitRows(to - from, 1, (a, b) -> loop.run(from + a, from + b));
@@ -122,7 +135,7 @@ public final class ComputeThreads {
    * so that the number of threads changes no bit.
    */
   public static void split(int from, int to, Stretch loop) {
-    int parts = Math.min(count(), to - from);
+    int parts = Math.min(available(), to - from);
     if (parts <= 1) {
       loop.run(from, to);
       return;

@@ -209,6 +209,9 @@ class FineTuningEngineTest {
       TokenBatch batch = batch(config, 150, 106, 1);
       try (FineTuningEngine blas = new FineTuningEngine(config)) {
         float[] expected = gradient(blas, weights, batch);
+        ComputeThreads.borrowOnThisThread(() -> 3);
+        assertThat(gradient(blas, weights, batch)).as("with idle cores").isEqualTo(expected);
+        ComputeThreads.borrowOnThisThread(() -> 1);
         ComputeThreads.use(3);
         assertClose(gradient(blas, weights, batch), expected, 1e-4);
       } finally {

@@ -46,39 +46,40 @@ final class Bfloat16Matmuls implements Matmuls {
   @Override
   public void layer(List<Term> terms, @Nullable Matrix start, Matrix c) {
     plain.layer(terms.subList(1, terms.size()), start, c);
-    boolean accumulate = start != null || terms.size() > 1;
-    terms
-        .get(0)
-        .split(
-            c,
-            (term, part) ->
-                part.inBlocks(
-                    BLOCK,
-                    BLOCK,
-                    (row, column, block) ->
-                        multiply(
-                            term.rows(row, block.rows).columns(column, block.columns),
-                            accumulate,
-                            block)));
+    Term whole = terms.get(0);
+    for (int first = 0; first < whole.inner(); first += BLOCK) {
+      multiply(
+          whole.part(first, Math.min(BLOCK, whole.inner() - first)),
+          first > 0 || start != null || terms.size() > 1,
+          c);
+    }
   }
 
+  /** The factor that all blocks need whole is rounded once. */
   private void multiply(Term term, boolean accumulate, Matrix c) {
-    boolean overTokens = term.transpose() == Transpose.FIRST;
-    for (int first = 0; first < term.inner(); first += BLOCK) {
-      Term part = term.part(first, Math.min(BLOCK, term.inner() - first));
-      Matrix a = padded(part.a(), FIRST);
-      Matrix b =
-          overTokens
-              ? padded(part.b(), SECOND)
-              : part.b().isBfloat16() && part.b().isDense() ? part.b() : SECOND.copy(part.b());
-      Matrix product = RESULT.take(overTokens ? c.rows : a.rows, c.columns);
-      rounded.accept(new Term(a, b, term.transpose(), 1), product);
-      if (accumulate || first > 0) {
-        c.add(product.rows(0, c.rows));
-      } else {
-        c.assign(product);
-      }
+    boolean byColumns = Term.cutsColumns(c);
+    Matrix common = byColumns ? padded(term.a(), FIRST) : second(term);
+    term.split(
+        c,
+        (own, block) -> {
+          Matrix a = byColumns ? common : padded(own.a(), FIRST);
+          Matrix b = byColumns ? second(own) : common;
+          Matrix product =
+              RESULT.take(term.transpose() == Transpose.FIRST ? block.rows : a.rows, block.columns);
+          rounded.accept(new Term(a, b, term.transpose(), 1), product);
+          if (accumulate) {
+            block.add(product.rows(0, block.rows));
+          } else {
+            block.assign(product);
+          }
+        });
+  }
+
+  private static Matrix second(Term term) {
+    if (term.transpose() == Transpose.FIRST) {
+      return padded(term.b(), SECOND);
     }
+    return term.b().isBfloat16() && term.b().isDense() ? term.b() : SECOND.copy(term.b());
   }
 
   private static Matrix padded(Matrix tokens, Staging staging) {

@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 interface Matmuls {
   /** One product of a sum. */
   record Term(Matrix a, Matrix b, Transpose transpose, float scale) {
+    /** A smaller block would spend its time on the call. */
+    private static final long MIN_BLOCK_PRODUCTS = 1 << 24;
+
     int inner() {
       return transpose == Transpose.FIRST ? a.rows : a.columns;
     }
@@ -64,26 +67,57 @@ interface Matmuls {
               work.accept(rows(row, block.rows).columns(column, block.columns), block));
     }
 
+    /**
+     * A library's order of additions follows from a call's shape. So the blocks follow from the
+     * thread count alone, and are small enough for idle cores to take some.
+     */
     void split(Matrix c, Matrix.BlockWork work) {
       requireFitting(c);
-      if ((long) c.rows * inner() * c.columns < 1 << 18) {
+      long products = (long) c.rows * inner() * c.columns;
+      if (products < 1 << 18) {
         work.accept(0, 0, c);
         return;
       }
-      boolean byColumns = 2 * c.columns >= c.rows;
-      int size = byColumns ? c.columns : c.rows;
+      boolean byColumns = cutsColumns(c);
+      int[] edges = edges(byColumns ? c.columns : c.rows, products);
       ComputeThreads.split(
           0,
-          (size + Matrix.LINE - 1) / Matrix.LINE,
+          edges.length - 1,
           (from, to) -> {
-            int first = from * Matrix.LINE;
-            int count = Math.min(size, to * Matrix.LINE) - first;
-            if (byColumns) {
-              work.accept(0, first, c.columns(first, count));
-            } else {
-              work.accept(first, 0, c.rows(first, count));
+            for (int block = from; block < to; block++) {
+              int first = edges[block];
+              int count = edges[block + 1] - first;
+              if (count > 0 && byColumns) {
+                work.accept(0, first, c.columns(first, count));
+              } else if (count > 0) {
+                work.accept(first, 0, c.rows(first, count));
+              }
             }
           });
+    }
+
+    static boolean cutsColumns(Matrix c) {
+      return 2 * c.columns >= c.rows;
+    }
+
+    /** Each thread has an equal share in as many blocks, which end where a weight's tiles do. */
+    private static int[] edges(int size, long products) {
+      int lines = (size + Matrix.LINE - 1) / Matrix.LINE;
+      int threads = Math.min(ComputeThreads.count(), lines);
+      int blocks =
+          (int) Math.max(1, Math.min(products / MIN_BLOCK_PRODUCTS, size / Tiles.EDGE) / threads);
+      int[] edges = new int[threads * blocks + 1];
+      for (int thread = 0; thread < threads; thread++) {
+        int first = (int) ((long) lines * thread / threads) * Matrix.LINE;
+        int end = Math.min(size, (int) ((long) lines * (thread + 1) / threads) * Matrix.LINE);
+        for (int block = 1; block < blocks; block++) {
+          long even = first + (long) (end - first) * block / blocks;
+          edges[thread * blocks + block] =
+              (int) ((even + Tiles.EDGE / 2) / Tiles.EDGE * Tiles.EDGE);
+        }
+        edges[(thread + 1) * blocks] = end;
+      }
+      return edges;
     }
   }
 

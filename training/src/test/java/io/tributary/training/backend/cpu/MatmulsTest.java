@@ -10,7 +10,9 @@ import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.Precision;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Queue;
 import java.util.Random;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BiConsumer;
 import java.util.function.DoubleUnaryOperator;
 import java.util.stream.Stream;
@@ -129,6 +131,39 @@ class MatmulsTest {
   @Tag("slow")
   void bfloat16RoundsBothFactorsAndNothingElse() {
     check(Processor.matmuls(Precision.BFLOAT16, 1), MatmulsTest::rounded);
+  }
+
+  @Test
+  @Tag("slow")
+  void idleCoresTakeBlocksOfAProductAndChangeNoBit() {
+    for (int[] size : new int[][] {{130, 600, 1_000}, {1_300, 130, 400}}) {
+      for (Transpose transpose : Transpose.values()) {
+        for (Precision precision : List.of(Precision.FLOAT32, Precision.BFLOAT16)) {
+          boolean packed = precision == Precision.FLOAT32 && transpose != Transpose.FIRST;
+          Matrix a = draw(size[0], size[1], transpose == Transpose.FIRST, false);
+          Matrix b = draw(size[1], size[2], transpose == Transpose.SECOND, false, packed);
+          Matrix c = draw(size[0], size[2], false, false);
+          Term term = new Term(a, b, transpose, 1);
+          Matmuls matmuls = Processor.matmuls(precision, 1);
+          matmuls.layer(List.of(term), null, c);
+          float[][] alone = c.toRows();
+          try {
+            ComputeThreads.borrowOnThisThread(() -> 3);
+            c.clear();
+            matmuls.layer(List.of(term), null, c);
+            assertThat(c.toRows()).isDeepEqualTo(alone);
+            Queue<Integer> blocks = new ConcurrentLinkedQueue<>();
+            term.split(c, (row, column, block) -> blocks.add(block.rows * block.columns));
+            assertThat(blocks).hasSizeGreaterThan(2);
+            assertThat(blocks.stream().mapToInt(count -> count).sum())
+                .isEqualTo(c.rows * c.columns);
+          } finally {
+            ComputeThreads.borrowOnThisThread(() -> 1);
+            Stream.of(a, b, c).forEach(Matrix::free);
+          }
+        }
+      }
+    }
   }
 
   private static Matrix widened(Matrix matrix) {
