@@ -19,6 +19,9 @@ public final class KeyValueCache {
   /** Positions that it holds. */
   public int length;
 
+  /** Whether it is the beginning of several texts, which read it and add nothing. */
+  public boolean isShared;
+
   public KeyValueCache(TransformerConfig config, Backend backend) {
     this.backend = backend;
     this.layers = new Tensor[config.layers()];
@@ -40,6 +43,11 @@ public final class KeyValueCache {
     }
     backend.copy(more, layers[layer].rows(position, more.rows()));
     return layers[layer].rows(0, end);
+  }
+
+  /** The keys and values that it holds. */
+  public Tensor held(int layer) {
+    return layers[layer].rows(0, length);
   }
 
   /** Becomes a copy of another text's first positions. */

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param firstRow where it begins among the packed rows
  * @param firstPosition of its first token here: how many {@code cache} holds; without one, how many
  *     of the micro-batch's first rows are its beginning too
- * @param cache keys and values of a text that is generated; else null
+ * @param cache keys and values of a text that is generated, or of a shared beginning; else null
  * @param image whose patches take the place of the tokens; null for a text
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared

@@ -6,7 +6,8 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Runs forward passes, perhaps several at once, and hands their results over in order. One thread
- * uses it, and all callbacks run on that thread, within a call of this queue.
+ * uses it, and all callbacks run on that thread, within a call of this queue. The engine's
+ * parameters stay the same while it is open.
  */
 @NullMarked
 public interface ForwardQueue extends AutoCloseable {
@@ -29,7 +30,17 @@ public interface ForwardQueue extends AutoCloseable {
 
   /** Runs each pass at once, on the caller's thread. */
   static ForwardQueue direct(LanguageModelEngine engine) {
+    return direct(engine, () -> {});
+  }
+
+  /** The same with something to do when it closes. */
+  static ForwardQueue direct(LanguageModelEngine engine, Runnable atClose) {
     return new ForwardQueue() {
+      @Override
+      public void close() {
+        atClose.run();
+      }
+
       @Override
       public <R> void submit(Function<LanguageModelEngine, R> pass, Consumer<R> callback) {
         callback.accept(pass.apply(engine));

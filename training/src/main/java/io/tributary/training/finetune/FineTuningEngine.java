@@ -43,10 +43,12 @@ public final class FineTuningEngine implements HeadEncoder {
   private final Backbone backbone;
   private final HeadInputs inputs;
   private final Head head;
+  private final SharedBeginnings beginnings;
   private final Replicas replicas = new Replicas(this::openReplica);
   private KeptActivations kept;
   private int providedTokens; // the longest sequence for which that was chosen
   private IntSupplier coreFactor = () -> 1;
+  private boolean queueIsOpen;
   private int replicasThatFit; // 0 until the first queue
 
   /** Opens an engine on this process's back end, and loads the base unless another one has. */
@@ -84,6 +86,7 @@ public final class FineTuningEngine implements HeadEncoder {
       throw e;
     }
     this.head = new Head(space);
+    this.beginnings = new SharedBeginnings(space, backbone);
     this.providedTokens = space.sizes.microBatchRows();
   }
 
@@ -111,7 +114,13 @@ public final class FineTuningEngine implements HeadEncoder {
   public ForwardQueue forwardQueue() {
     int max = space.sizes.maxReplicas();
     if (max == 1) {
-      return ForwardQueue.direct(this);
+      queueIsOpen = true;
+      return ForwardQueue.direct(
+          this,
+          () -> {
+            queueIsOpen = false;
+            beginnings.forget();
+          });
     }
     if (replicasThatFit == 0) {
       replicasThatFit =
@@ -304,18 +313,20 @@ public final class FineTuningEngine implements HeadEncoder {
     forward(
         parameters,
         () -> {
-          for (MicroBatch micro :
-              MicroBatch.of(space.sizes, batch, onlyTargets, space.sizes.forwardRows())) {
-            int[] slots = micro.slots();
-            Tensor vectors = inputs.forward(micro);
-            for (int first = 0; first < slots.length; first += step) {
-              int[] own = Arrays.copyOfRange(slots, first, Math.min(slots.length, first + step));
-              if (!done.get(own[0])) {
-                each.accept(head.forward(vectors.rows(first, own.length)), own);
-                done.set(own[0]);
-              }
-            }
-          }
+          beginnings.inMicroBatches(
+              Example.of(space.config, batch, onlyTargets),
+              micro -> {
+                int[] slots = micro.slots();
+                Tensor vectors = inputs.forward(micro);
+                for (int first = 0; first < slots.length; first += step) {
+                  int[] own =
+                      Arrays.copyOfRange(slots, first, Math.min(slots.length, first + step));
+                  if (!done.get(own[0])) {
+                    each.accept(head.forward(vectors.rows(first, own.length)), own);
+                    done.set(own[0]);
+                  }
+                }
+              });
         });
   }
 
@@ -325,7 +336,13 @@ public final class FineTuningEngine implements HeadEncoder {
         withRoom(
             () -> {
               space.load(parameters, KeptActivations.NONE);
-              passes.run();
+              try {
+                passes.run();
+              } finally {
+                if (!queueIsOpen) {
+                  beginnings.forget();
+                }
+              }
               space.parameters.release();
               return null;
             });
@@ -416,6 +433,7 @@ public final class FineTuningEngine implements HeadEncoder {
   @Override
   public void close() {
     replicas.close();
+    beginnings.forget();
     space.close();
   }
 }

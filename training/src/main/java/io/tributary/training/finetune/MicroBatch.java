@@ -1,11 +1,13 @@
 package io.tributary.training.finetune;
 
+import io.tributary.training.backend.KeyValueCache;
 import io.tributary.training.backend.Sequence;
 import io.tributary.training.engine.TokenBatch;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** Examples that are computed together, one below the other and without padding. */
 final class MicroBatch {
@@ -15,6 +17,7 @@ final class MicroBatch {
   private final StepSizes sizes;
   private final boolean shares;
   private final int maxRows;
+  private final @Nullable KeyValueCache beginning;
   private int rows;
   private int shared;
   private int longest;
@@ -26,26 +29,33 @@ final class MicroBatch {
    *     system prompt, is computed once; for causal models
    */
   MicroBatch(StepSizes sizes, boolean shares) {
-    this(sizes, shares, sizes.microBatchRows());
+    this(sizes, shares, sizes.microBatchRows(), null);
   }
 
-  private MicroBatch(StepSizes sizes, boolean shares, int maxRows) {
+  private MicroBatch(
+      StepSizes sizes, boolean shares, int maxRows, @Nullable KeyValueCache beginning) {
     this.sizes = sizes;
+    this.beginning = beginning;
     this.shares = shares;
     this.maxRows = maxRows;
   }
 
   /** Packs the examples of a batch in their order. */
   static List<MicroBatch> of(StepSizes sizes, TokenBatch batch, boolean onlyTargets) {
-    return of(sizes, batch, onlyTargets, sizes.microBatchRows());
+    return of(sizes, Example.of(sizes.model(), batch, onlyTargets), sizes.microBatchRows(), null);
   }
 
-  /** The same with another limit. */
-  static List<MicroBatch> of(StepSizes sizes, TokenBatch batch, boolean onlyTargets, int maxRows) {
+  /**
+   * The same with another limit.
+   *
+   * @param beginning what is computed already of every example
+   */
+  static List<MicroBatch> of(
+      StepSizes sizes, List<Example> examples, int maxRows, @Nullable KeyValueCache beginning) {
     List<MicroBatch> all = new ArrayList<>();
-    for (Example example : Example.of(sizes.model(), batch, onlyTargets)) {
+    for (Example example : examples) {
       while (all.isEmpty() || !all.get(all.size() - 1).add(example)) {
-        all.add(new MicroBatch(sizes, sizes.sharesBeginnings(), maxRows));
+        all.add(new MicroBatch(sizes, sizes.sharesBeginnings(), maxRows, beginning));
       }
     }
     return all;
@@ -54,7 +64,7 @@ final class MicroBatch {
   /** Returns false if there is no room; there always is for the first. */
   boolean add(Example example) {
     int common = shares && rows > 0 ? example.sharedWith(examples.get(0)) : 0;
-    int from = common < WORTH_SHARING ? 0 : common;
+    int from = beginning != null ? beginning.length : common < WORTH_SHARING ? 0 : common;
     int end = example.tokens().length;
     if (rows > 0
         && !sizes.holds(
@@ -72,7 +82,7 @@ final class MicroBatch {
             Arrays.copyOfRange(example.types(), from, end),
             rows,
             from,
-            null,
+            beginning,
             example.image()));
     examples.add(example);
     rows += end - from;

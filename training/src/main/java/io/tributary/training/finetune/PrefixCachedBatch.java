@@ -5,6 +5,7 @@ import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.backend.BackendKind;
 import io.tributary.training.backend.KeyValueCache;
 import io.tributary.training.backend.Sequence;
+import io.tributary.training.backend.nd4j.Nd4jBackend;
 import io.tributary.training.engine.ContextWindows;
 import io.tributary.training.engine.DecodingEngine;
 import io.tributary.training.engine.RunningBatch;
@@ -26,7 +27,10 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public final class PrefixCachedBatch implements RunningBatch {
 
-  /** The cache may be as large as the weights, or else so large. */
+  /**
+   * In main memory the cache may be as large as the weights, or else so large. On a GPU it has half
+   * of what they leave.
+   */
   private static final long MIN_BOUND_BYTES = 512L << 20;
 
   /** Bounds the search for a beginning. */
@@ -105,8 +109,12 @@ public final class PrefixCachedBatch implements RunningBatch {
   private static int affordablePositions(TransformerConfig config) {
     long perPosition =
         2L * Float.BYTES * config.keyValueHeads() * config.headWidth() * config.layers();
-    long bytes = Math.max(MIN_BOUND_BYTES, StoredTypes.of(config).bytes());
-    int count = (int) Math.min(1 << 20, bytes / perPosition);
+    long weights = StoredTypes.of(config).bytes();
+    long bytes =
+        BackendKind.ofProcess().onGpu()
+            ? (Nd4jBackend.freeGpuBytes() - weights) / 2
+            : Math.max(MIN_BOUND_BYTES, weights);
+    int count = (int) Math.max(1, Math.min(1 << 20, bytes / perPosition));
     while (count > KeyValueCache.GROWTH) {
       try {
         MemoryNeed.toGenerate(config, 1, count).require(1);

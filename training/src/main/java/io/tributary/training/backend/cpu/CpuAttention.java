@@ -3,6 +3,7 @@ package io.tributary.training.backend.cpu;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.backend.AttentionOps;
 import io.tributary.training.backend.AttentionOptions;
+import io.tributary.training.backend.KeyValueCache;
 import io.tributary.training.backend.RotaryAngles;
 import io.tributary.training.backend.Sequence;
 import io.tributary.training.backend.Tensor;
@@ -277,13 +278,14 @@ final class CpuAttention implements AttentionOps {
     for (Sequence sequence : sequences) {
       Matrix own = keysAndValues(sequence, packed);
       int shared = sequence.firstPosition();
-      if (sequence.cache() != null) {
-        seen.add((Matrix) sequence.cache().append(layer, shared, own));
+      KeyValueCache cache = sequence.cache();
+      if (cache != null && !cache.isShared) {
+        seen.add((Matrix) cache.append(layer, shared, own));
       } else if (shared == 0) {
         seen.add(own);
       } else {
         Matrix joined = scratch.take("seen", joinedRows, own.columns).rows(used, shared + own.rows);
-        joined.rows(0, shared).assign(first);
+        joined.rows(0, shared).assign(cache == null ? first : (Matrix) cache.held(layer));
         joined.rows(shared, own.rows).assign(own);
         seen.add(joined);
         used += joined.rows;
@@ -294,7 +296,7 @@ final class CpuAttention implements AttentionOps {
 
   /** The tiles of a head stay on one thread, in their order. */
   private void eachTile(int layer, Matrix qkv, List<Matrix> seen, Consumer<Tile> work) {
-    int threads = Math.min(ComputeThreads.count(), sequences.size() * config.heads());
+    int threads = Math.min(ComputeThreads.available(), sequences.size() * config.heads());
     int longest = seen.stream().mapToInt(keys -> keys.rows).max().orElseThrow();
     Matrix memory = scratch.take("scores", threads * 2 * TILE, (longest / TILE + 1) * TILE);
     ComputeThreads.split(

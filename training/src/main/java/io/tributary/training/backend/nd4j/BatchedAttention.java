@@ -19,7 +19,8 @@ final class BatchedAttention {
   private final LargeMatmuls matmuls;
   private final PaddedRows queries;
   private final PaddedRows keys;
-  private final Nd4jTensor mask;
+  private final @Nullable Nd4jTensor causalMask;
+  private final @Nullable Nd4jTensor paddingMask;
   private final int group;
   private final int keyWidth;
   private final int entriesAtOnce;
@@ -28,14 +29,16 @@ final class BatchedAttention {
   /**
    * Attention in these shapes.
    *
-   * @param mask is added to the scores: (1, T, S) in a causal model, else (B · K, 1, S)
+   * @param causalMask (1, T, S), added to the scores
+   * @param paddingMask (B · K, 1, S), added too
    * @param maxScores in a chunk, unless one entry has more
    */
   BatchedAttention(
       TransformerConfig config,
       PaddedRows queries,
       PaddedRows keys,
-      Nd4jTensor mask,
+      @Nullable Nd4jTensor causalMask,
+      @Nullable Nd4jTensor paddingMask,
       int maxScores,
       Buffers buffers,
       Ops ops,
@@ -46,7 +49,8 @@ final class BatchedAttention {
     this.matmuls = matmuls;
     this.queries = queries;
     this.keys = keys;
-    this.mask = mask;
+    this.causalMask = causalMask;
+    this.paddingMask = paddingMask;
     this.group = config.heads() / config.keyValueHeads();
     this.keyWidth = config.keyValueHeads() * config.headWidth();
     this.entriesAtOnce = Math.max(1, maxScores / group / queries.length / keys.length);
@@ -58,7 +62,7 @@ final class BatchedAttention {
    *
    * @param localMask (1, T, S), added to the scores too in a layer that attends locally
    * @param qkv (N, (H + 2K) · s)
-   * @param keysAndValues qkv again, or a cache (positions, 2K · s)
+   * @param keysAndValues qkv again, or those of caches (positions, 2K · s)
    */
   void forward(
       @Nullable Nd4jTensor localMask, Nd4jTensor qkv, Nd4jTensor keysAndValues, Nd4jTensor output) {
@@ -177,10 +181,11 @@ final class BatchedAttention {
       Nd4jTensor scores = buffers.take(name, count, (long) group * queries.length, keys.length);
       matmuls.attention(queries("queries"), keys("keys"), Transpose.SECOND, scale, scores);
       Nd4jTensor byHead = buffers.take(name, (long) count * group, queries.length, keys.length);
-      if (config.causal()) {
-        ops.add(byHead, mask, byHead);
-      } else {
-        ops.add(scores, own(mask), scores);
+      if (causalMask != null) {
+        ops.add(byHead, causalMask, byHead);
+      }
+      if (paddingMask != null) {
+        ops.add(scores, own(paddingMask), scores);
       }
       if (localMask != null) {
         ops.add(byHead, localMask, byHead);

@@ -9,6 +9,7 @@ import io.tributary.training.backend.KeyValueCache;
 import io.tributary.training.backend.RotaryAngles;
 import io.tributary.training.backend.Sequence;
 import io.tributary.training.backend.Tensor;
+import io.tributary.training.backend.nd4j.PaddedRows.Padding;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -17,11 +18,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Attention for one micro-batch. It uploads indices, masks and angles once, for all layers. The
- * sequences of a training step are one padded batch, and each generated text is a batch of its own.
+ * sequences of a training step are one padded batch. Texts with a cache are as few as fit.
  */
 final class Nd4jAttention implements AttentionOps {
   /** Added to a score that must get no weight. It is finite, so that it never makes a NaN. */
   private static final float MASKED = -1e30f;
+
+  /** Bounds the padded queries of texts that are computed together. */
+  private static final int MAX_QUERIES = 4_096;
 
   private final TransformerConfig config;
   private final List<Sequence> sequences;
@@ -34,6 +38,7 @@ final class Nd4jAttention implements AttentionOps {
   private final @Nullable Nd4jRotary localRotary;
   private final List<Nd4jTensor> localMasks = new ArrayList<>(); // one for each batch, or none
   private final List<BatchedAttention> batches = new ArrayList<>();
+  private final List<List<Sequence>> groups = new ArrayList<>(); // of each batch, with caches
 
   Nd4jAttention(
       TransformerConfig config,
@@ -60,7 +65,12 @@ final class Nd4jAttention implements AttentionOps {
             ? rotary
             : new Nd4jRotary(config, angles, true, sequences, buffers, transfers, ops);
     if (generates()) {
-      sequences.forEach(sequence -> batches.add(withCache(sequence)));
+      for (int first = 0; first < sequences.size(); ) {
+        List<Sequence> group = sequences.subList(first, endOfGroup(first));
+        groups.add(group);
+        batches.add(withCaches(group));
+        first += group.size();
+      }
     } else {
       batches.add(together());
     }
@@ -76,24 +86,68 @@ final class Nd4jAttention implements AttentionOps {
     }
     int[] lengths = sequences.stream().mapToInt(each -> each.tokens().length).toArray();
     int length = paddedLength();
-    PaddedRows rows = new PaddedRows("batch", lengths, length, transfers, ops);
-    Nd4jTensor mask =
-        config.causal() ? causalMask("batch", 0, length, length) : paddingMask(lengths, length);
+    PaddedRows rows = new PaddedRows("batch", lengths, length, Padding.LAST, transfers, ops);
     addLocalMask("batch.local", 0, length, length);
-    return new BatchedAttention(config, rows, rows, mask, maxScores, buffers, ops, matmuls);
-  }
-
-  private BatchedAttention withCache(Sequence sequence) {
-    String name = "text" + batches.size();
-    int count = sequence.tokens().length;
-    int seen = sequence.firstPosition() + count;
-    int length = Nd4jBackend.paddedLength(seen);
-    addLocalMask(name + ".local", sequence.firstPosition(), count, length);
+    // No real query of a causal model sees the padding behind it.
     return new BatchedAttention(
         config,
-        new PaddedRows(name, new int[] {count}, count, transfers, ops),
-        new PaddedRows(name + ".cache", new int[] {seen}, length, transfers, ops),
-        causalMask(name, sequence.firstPosition(), count, length),
+        rows,
+        rows,
+        config.causal() ? causalMask("batch", 0, length, length) : null,
+        config.causal() ? null : paddingMask("batch", rows),
+        maxScores,
+        buffers,
+        ops,
+        matmuls);
+  }
+
+  private int endOfGroup(int first) {
+    int end = first + 1;
+    while (end < sequences.size() && fit(sequences.subList(first, end + 1))) {
+      end++;
+    }
+    return end;
+  }
+
+  /** Their keys and values are copied twice: side by side, and then padded. */
+  private boolean fit(List<Sequence> group) {
+    return group.size() * queryLength(group) <= MAX_QUERIES
+        && 2L * group.size() * keyLength(group) * cacheColumns() <= maxScores;
+  }
+
+  private static int queryLength(List<Sequence> group) {
+    int longest = group.stream().mapToInt(each -> each.tokens().length).max().orElseThrow();
+    return longest == 1 ? 1 : Nd4jBackend.paddedLength(longest);
+  }
+
+  private static int keyLength(List<Sequence> group) {
+    return Nd4jBackend.paddedLength(
+        group.stream().mapToInt(Nd4jAttention::seen).max().orElseThrow());
+  }
+
+  private static int seen(Sequence sequence) {
+    return sequence.firstPosition() + sequence.tokens().length;
+  }
+
+  private int cacheColumns() {
+    return 2 * config.keyValueHeads() * config.headWidth();
+  }
+
+  /** Padding comes first, so that all texts end in one place and have one causal mask. */
+  private BatchedAttention withCaches(List<Sequence> group) {
+    String name = "texts" + batches.size();
+    int queries = queryLength(group);
+    int keys = keyLength(group);
+    int[] own = group.stream().mapToInt(each -> each.tokens().length).toArray();
+    int[] seen = group.stream().mapToInt(Nd4jAttention::seen).toArray();
+    addLocalMask(name + ".local", keys - queries, queries, keys);
+    PaddedRows keyRows = new PaddedRows(name + ".cache", seen, keys, Padding.FIRST, transfers, ops);
+    return new BatchedAttention(
+        config,
+        new PaddedRows(name, own, queries, Padding.FIRST, transfers, ops),
+        keyRows,
+        queries == 1 ? null : causalMask(name, keys - queries, queries, keys),
+        paddingMask(name, keyRows),
         maxScores,
         buffers,
         ops,
@@ -109,7 +163,7 @@ final class Nd4jAttention implements AttentionOps {
     return mask;
   }
 
-  /** (1, T, S). Padding comes last, so no real query sees it. */
+  /** (1, T, S). */
   private Nd4jTensor causalMask(String name, int firstPosition, int queries, int keys) {
     Nd4jTensor mask = distances(name, firstPosition, queries, keys);
     ops.relu(mask, mask);
@@ -141,14 +195,16 @@ final class Nd4jAttention implements AttentionOps {
   }
 
   /** (B · K, 1, S). */
-  private Nd4jTensor paddingMask(int[] lengths, int length) {
-    int entries = lengths.length * config.keyValueHeads();
-    float[] mask = new float[entries * length];
+  private Nd4jTensor paddingMask(String name, PaddedRows keys) {
+    int entries = keys.count * config.keyValueHeads();
+    float[] mask = new float[entries * keys.length];
+    Arrays.fill(mask, MASKED);
     for (int entry = 0; entry < entries; entry++) {
-      int present = lengths[entry / config.keyValueHeads()];
-      Arrays.fill(mask, entry * length + present, (entry + 1) * length, MASKED);
+      int sequence = entry / config.keyValueHeads();
+      int first = entry * keys.length + keys.first(sequence);
+      Arrays.fill(mask, first, first + keys.present(sequence), 0);
     }
-    return transfers.upload("padding-mask", mask, entries, 1, length);
+    return transfers.upload(name + ".padding", mask, entries, 1, keys.length);
   }
 
   @Override
@@ -163,22 +219,40 @@ final class Nd4jAttention implements AttentionOps {
       batches.get(0).forward(localMaskOf(layer, 0), array(qkv), array(qkv), array(output));
       return;
     }
-    int queryWidth = config.attentionWidth();
-    for (int i = 0; i < sequences.size(); i++) {
-      Sequence sequence = sequences.get(i);
-      KeyValueCache cache = Objects.requireNonNull(sequence.cache());
-      Tensor own = qkv.rows(sequence.firstRow(), sequence.tokens().length);
-      Tensor seen =
-          cache.append(
-              layer, sequence.firstPosition(), own.columns(queryWidth, own.columns() - queryWidth));
+    for (int i = 0; i < groups.size(); i++) {
+      List<Sequence> group = groups.get(i);
+      int first = group.get(0).firstRow();
+      int rows = Sequence.rows(group) - first;
       batches
           .get(i)
           .forward(
               localMaskOf(layer, i),
-              array(own),
-              array(seen),
-              array(output.rows(sequence.firstRow(), own.rows())));
+              array(qkv.rows(first, rows)),
+              seen(layer, group, qkv),
+              array(output.rows(first, rows)));
     }
+  }
+
+  /** The keys and values of all texts, one below the other. These copies wait for nothing. */
+  private Nd4jTensor seen(int layer, List<Sequence> group, Tensor qkv) {
+    Nd4jTensor all =
+        buffers.take(
+            "attention.seen", group.stream().mapToInt(Nd4jAttention::seen).sum(), cacheColumns());
+    int used = 0;
+    for (Sequence sequence : group) {
+      KeyValueCache cache = Objects.requireNonNull(sequence.cache());
+      Tensor own =
+          qkv.rows(sequence.firstRow(), sequence.tokens().length)
+              .columns(config.attentionWidth(), cacheColumns());
+      for (Tensor part :
+          cache.isShared
+              ? List.of(cache.held(layer), own)
+              : List.of(cache.append(layer, sequence.firstPosition(), own))) {
+        ops.copy(array(part), all.rows(used, part.rows()));
+        used += part.rows();
+      }
+    }
+    return all;
   }
 
   @Override

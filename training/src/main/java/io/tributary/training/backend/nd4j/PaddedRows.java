@@ -10,6 +10,12 @@ import java.util.stream.LongStream;
  * heads, T, s) that is padded with zeros.
  */
 final class PaddedRows {
+  /** Where a short sequence has its zeros. */
+  enum Padding {
+    FIRST,
+    LAST
+  }
+
   /** Tensors with as many heads, and as long packed rows, share their tables. */
   private record Layout(long heads, long packedStride) {}
 
@@ -17,6 +23,7 @@ final class PaddedRows {
   final int length;
   private final String name;
   private final int[] lengths;
+  private final Padding padding;
   private final Transfers transfers;
   private final Ops ops;
   private final Map<Layout, RowMoves> moves = new HashMap<>();
@@ -26,13 +33,24 @@ final class PaddedRows {
    *
    * @param name differs among those that are in use at the same time
    */
-  PaddedRows(String name, int[] lengths, int length, Transfers transfers, Ops ops) {
+  PaddedRows(
+      String name, int[] lengths, int length, Padding padding, Transfers transfers, Ops ops) {
+    this.padding = padding;
     this.count = lengths.length;
     this.length = length;
     this.name = name;
     this.lengths = lengths;
     this.transfers = transfers;
     this.ops = ops;
+  }
+
+  /** The place of a sequence's first token. */
+  int first(int sequence) {
+    return padding == Padding.FIRST ? length - lengths[sequence] : 0;
+  }
+
+  int present(int sequence) {
+    return lengths[sequence];
   }
 
   void pad(Nd4jTensor packed, Nd4jTensor padded) {
@@ -56,7 +74,7 @@ final class PaddedRows {
     LongStream.Builder starts = LongStream.builder();
     for (int sequence = 0; sequence < count; sequence++) {
       for (int position = 0; position < lengths[sequence]; position++) {
-        starts.add(sequence * padded.stride(0) + position * padded.stride(2));
+        starts.add(sequence * padded.stride(0) + (first(sequence) + position) * padded.stride(2));
       }
     }
     return new Rows(starts.build().toArray(), padded.size(1), padded.stride(1), padded.size(3));

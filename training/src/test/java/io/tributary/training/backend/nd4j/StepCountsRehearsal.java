@@ -7,12 +7,14 @@ import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.backend.BackendKind;
 import io.tributary.training.engine.Precision;
 import io.tributary.training.engine.TokenBatch;
+import io.tributary.training.finetune.FineTunedDecoder;
 import io.tributary.training.finetune.FineTuningEngine;
 import io.tributary.training.finetune.KeptActivations;
 import io.tributary.training.finetune.MemoryNeed;
 import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.pretrained.internal.formats.StoredTypes;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
@@ -107,6 +109,31 @@ class StepCountsRehearsal {
                   () -> engine.logitsAtTargets(weights, texts(1, 3), (logits, slot) -> {})))
           .containsEntry(StandIn.DOWNLOADED_BYTES, 3L * model.vocabularySize() * Float.BYTES);
     }
+  }
+
+  private static long waitsToAnswer(int prompts) {
+    try (FineTunedDecoder decoder = new FineTunedDecoder(model, weights, prompts, true)) {
+      int[][] texts = new int[prompts][];
+      Arrays.setAll(
+          texts, i -> new Random(i).ints(20L + i % 9, 0, model.vocabularySize()).toArray());
+      Runnable answer =
+          () -> {
+            decoder.prefill(texts);
+            for (int step = 0; step < 4; step++) {
+              decoder.step(new int[prompts]);
+            }
+          };
+      answer.run();
+      long waits = StandIn.count(answer).get(StandIn.SYNCHRONISATIONS);
+      System.out.printf(
+          Locale.ROOT, "Five tokens for %d prompts: %,d synchronisations%n", prompts, waits);
+      return waits;
+    }
+  }
+
+  @Test
+  void manyPromptsWaitForTheDeviceAboutAsOftenAsOne() {
+    assertThat(waitsToAnswer(64)).isLessThan(2 * waitsToAnswer(1));
   }
 
   @Test
