@@ -6,6 +6,7 @@ usage: answer_turns.py transformers|llama.cpp EXPORT TURNS THREADS MAX_TOKENS
 import http.client
 import importlib
 import json
+import platform
 import shutil
 import socket
 import subprocess
@@ -47,13 +48,30 @@ def in_transformers(export: str, threads: int, max_tokens: int) -> Peer:
     return shared.versions("torch", "transformers"), answer
 
 
-def in_llama_cpp(export: str, threads: int, max_tokens: int) -> Peer:
-    """Its slots keep the prompts' common beginning. It gets no further cache, which would remember the last turn."""
-    program = shutil.which("llama-server") or sys.exit("llama-server is not on the PATH: install llama.cpp from conda-forge")
+def best_instructions() -> str:
+    """As llama.cpp names them."""
+    described = Path("/proc/cpuinfo")
+    flags = described.read_text().split() if described.exists() else []
+    if platform.machine().lower() in ("arm64", "aarch64"):
+        return "NEON"
+    return "AVX512" if "avx512f" in flags else "AVX2"
+
+
+def in_llama_cpp(export: str, threads: int, max_tokens: int) -> Peer | str:
+    """Its slots keep the prompts' common beginning. It gets no further cache, which would remember the last turn.
+
+    A build for any processor is many times slower, and gives only the reason why it is left out.
+    """
+    program = shutil.which("llama-server")
+    if program is None:
+        return "llama-server is not on the PATH"
     with socket.socket() as probe:
         probe.bind(("127.0.0.1", 0))
         port = probe.getsockname()[1]
     options = f"--jinja --host 127.0.0.1 --port {port} -t {threads} -np {SLOTS} -c {SLOTS * SLOT_TOKENS} --cache-ram 0"
+    without_model = subprocess.run([program, "-m", export + ".absent", "--verbose", *options.split()], capture_output=True, check=False)
+    if f"{best_instructions()} = 1".encode() not in without_model.stdout + without_model.stderr:
+        return f"{program} is built without {best_instructions()}"
     server = subprocess.Popen([program, "-m", export, *options.split()], stdin=subprocess.DEVNULL, stdout=sys.stderr)
 
     def ask(path: str, body: object = None) -> Any:
@@ -87,9 +105,13 @@ def in_llama_cpp(export: str, threads: int, max_tokens: int) -> Peer:
 
 if __name__ == "__main__":
     library, model_path, file, cores, limit = sys.argv[1:]
-    name, answer_all = (in_transformers if library == "transformers" else in_llama_cpp)(model_path, int(cores), int(limit))
+    peer = (in_transformers if library == "transformers" else in_llama_cpp)(model_path, int(cores), int(limit))
     for turn in json.loads(Path(file).read_text("utf-8")):
         input()
+        if isinstance(peer, str):
+            print(json.dumps({"leftOut": peer}), flush=True)
+            continue
+        name, answer_all = peer
         began = time.perf_counter()
         given = answer_all(turn)
         print(json.dumps({"name": name, "seconds": time.perf_counter() - began, "answers": given}), flush=True)

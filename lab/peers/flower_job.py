@@ -5,6 +5,7 @@ usage: flower_job.py server PORT SITES ROUNDS MOMENTUM RATE
        flower_job.py test FILE PLAN
 
 PLAN is a site's JSON file from JobComparison. A site saves the last model beside it, which `test` scores.
+Conversations come as Tributary's tokens, since the model's own template may have no tools.
 start_server and start_client keep a site's model loaded. A SuperNode would start a process for each message.
 """
 
@@ -56,7 +57,21 @@ def score(file: Path, plan_file: Path) -> None:
     task, model = prepare(json.loads(plan_file.read_text("utf-8")))
     for tensor, saved in zip(model.trained, importlib.import_module("torch").load(plan_file.with_suffix(".pt")), strict=True):
         tensor.data.copy_(saved)
-    print(json.dumps(task.scores(model, task.read(file))))
+    if file.suffix == ".tokens":
+        print(json.dumps({"score": right_answers(model, json.loads(file.read_text("utf-8")))}))
+    else:
+        print(json.dumps(task.scores(model, task.read(file))))
+
+
+def right_answers(model: Any, examples: list[Any]) -> float:
+    """An answer is a run of targets, and is right if each of its tokens is the likeliest."""
+    answers = []
+    for example in examples:
+        with importlib.import_module("torch").no_grad():
+            logits, targets = model.answers([example])
+        pairs = zip(logits[0].argmax(-1).tolist(), targets[0].tolist(), strict=True)
+        answers += [all(found == wanted for found, wanted in run) for asked, run in itertools.groupby(pairs, lambda pair: pair[1] >= 0) if asked]
+    return sum(answers) / len(answers)
 
 
 def take_part(address: str, plan_file: Path) -> None:
@@ -71,7 +86,7 @@ def take_part(address: str, plan_file: Path) -> None:
         return tuple(example["inputs"] if task.classes else example["inputs"][:unasked])
 
     reserved = set(map(question, validation))
-    examples = [each for each in map(task.example, task.read(Path(plan["file"]))) if question(each) not in reserved]
+    examples = plan["training"] or [each for each in map(task.example, task.read(Path(plan["file"]))) if question(each) not in reserved]
     stream = batches(examples, plan["batch"], random.Random(0))
 
     def load(arrays: list[Any]) -> None:

@@ -51,7 +51,7 @@ final class BenchFederationCommand extends Benchmark {
       split = ",",
       paramLabel = "FILE",
       description =
-          "CSV files with the header text,label and a record to a line, or .jsonl files with prompt and completion. Default: two with Shakespeare's speeches, labelled by their play.")
+          "CSV files with the header text,label and a record to a line, or .jsonl files with prompt and completion, or with messages. Default: two with Shakespeare's speeches, labelled by their play.")
   private List<Path> sites;
 
   @Option(

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Answers the same prompts by turns with our Java API, and with peers on the model's exports. */
 public final class AnswerComparison {
@@ -39,8 +40,18 @@ public final class AnswerComparison {
    */
   public record Side(String name, double seconds, long same) {}
 
-  /** All sides, on so many prompts. */
-  public record Result(int prompts, Side ours, Side transformers, Side llamaCpp) {}
+  /**
+   * All sides, on so many prompts.
+   *
+   * @param llamaCpp null unless it is built for this processor
+   * @param leftOut why not
+   */
+  public record Result(
+      int prompts,
+      Side ours,
+      Side transformers,
+      @Nullable Side llamaCpp,
+      @Nullable String leftOut) {}
 
   /** Takes a trained chat model, and JSON Lines whose rows have a prompt. */
   public AnswerComparison(Path model, Path prompts, Path directory) {
@@ -70,11 +81,13 @@ public final class AnswerComparison {
         ofTransformers.add(transformers.ask());
       }
       JsonNode expected = ours.get(1);
+      String leftOut = ofLlama.get(0).path("leftOut").textValue();
       return new Result(
           prompts.size(),
           side(ours, expected),
           side(ofTransformers, expected),
-          side(ofLlama, expected));
+          leftOut == null ? side(ofLlama, expected) : null,
+          leftOut);
     }
   }
 

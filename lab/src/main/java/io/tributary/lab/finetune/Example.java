@@ -9,7 +9,9 @@ import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.Examples;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /**
@@ -38,6 +40,44 @@ record Example(List<Integer> inputs, List<Integer> targets) {
       chosen.add(of(one));
     }
     return chosen;
+  }
+
+  /** Each of these. */
+  static List<Example> each(JobSpec job, Examples all) {
+    return each(job, all, Example::of);
+  }
+
+  private static List<Example> each(JobSpec job, Examples all, Function<TokenBatch, Example> read) {
+    TokenBatch one = TokenBatch.of(job.model().textConfig(), 1);
+    List<Example> examples = new ArrayList<>();
+    for (int i = 0; i < all.count(); i++) {
+      one.clear();
+      all.fill(i, one, 0);
+      examples.add(read.apply(one));
+    }
+    return examples;
+  }
+
+  /** The conversations that call a tool, without their other answers. */
+  static List<Example> calls(JobSpec job, Examples all) {
+    return each(job, all, Example::withCallsOnly).stream()
+        .filter(each -> each.asked() > 0)
+        .toList();
+  }
+
+  private static Example withCallsOnly(TokenBatch one) {
+    Example whole = of(one);
+    List<Integer> targets = new ArrayList<>(whole.targets);
+    int start = 0;
+    for (int end = 0; end <= targets.size(); end++) {
+      if (end == targets.size() || targets.get(end) < 0) {
+        if (end > start && !one.callsTool(0, start, end)) {
+          Collections.fill(targets.subList(start, end), TokenBatch.NO_TARGET);
+        }
+        start = end + 1;
+      }
+    }
+    return new Example(whole.inputs, targets);
   }
 
   /** A list of images as the engine reads it. */

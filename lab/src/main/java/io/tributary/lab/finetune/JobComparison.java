@@ -12,6 +12,9 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.ThreadsVariable;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.scores.RightAnswers;
 import io.tributary.common.store.Json;
 import io.tributary.lab.bench.PyTorchPeer;
 import io.tributary.lab.link.FaultyLink;
@@ -21,6 +24,7 @@ import io.tributary.simulation.LoopbackPort;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.engine.Precision;
 import io.tributary.training.examples.ExampleSource;
+import io.tributary.training.examples.Examples;
 import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,6 +36,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -59,8 +64,8 @@ public final class JobComparison {
    * @param seconds from the start of the server to the end of the last process
    * @param peakBytes the sum of all processes' peaks
    * @param loss on the sites' validation sets, after the last round
-   * @param accuracy on the test set, which for a language model counts whole answers; null without
-   *     a test set
+   * @param accuracy on the test set, which for a language model counts whole answers, and only the
+   *     calls of tools if there are any; null without a test set
    */
   public record Side(
       String name,
@@ -177,7 +182,47 @@ public final class JobComparison {
     }
   }
 
-  private double ourAccuracy(Material test, JsonNode end) {
+  /** Both sides read the same tokens. An answer is right if each of its tokens is the likeliest. */
+  private List<Example> answersOf(Material conversations) throws IOException {
+    ExampleSource source = conversations.examples(job);
+    List<Examples> both = List.of(source.training(0, 0), source.heldOut());
+    List<Example> calls = both.stream().flatMap(each -> Example.calls(job, each).stream()).toList();
+    return calls.isEmpty()
+        ? both.stream().flatMap(each -> Example.each(job, each).stream()).toList()
+        : calls;
+  }
+
+  private double ourRightAnswers(List<Example> test, JsonNode end) {
+    ModelDirectory model = ModelDirectory.at(Path.of(end.required("modelDirectory").asText()));
+    Examples tokens = Example.all(test, false);
+    Examples all =
+        Examples.of(
+            test.size(),
+            (index, batch, sequence) -> {
+              tokens.fill(index, batch, sequence);
+              batch.setAnswersEnd(sequence, test.get(index).inputs().size());
+            });
+    TextModelConfig config = (TextModelConfig) model.description().config();
+    try (TrainingEngine engine =
+        new TrainingEngine(ThreadsVariable.orAllCores(), 1, Precision.FLOAT32)) {
+      RightAnswers answers =
+          Objects.requireNonNull(
+              engine
+                  .use(config)
+                  .evaluate(
+                      model.weights(model.description()),
+                      new ExampleSource.Of(config.contextLength(), all, all, 0),
+                      done -> {},
+                      () -> {})
+                  .rightAnswers());
+      return (double) answers.right() / answers.total();
+    }
+  }
+
+  private double ourAccuracy(Material test, JsonNode end) throws IOException {
+    if (test.holdsConversations()) {
+      return ourRightAnswers(answersOf(test), end);
+    }
     List<String> right = test.column(classifies ? "label" : "completion");
     try (var predictor =
         TrainedModel.open(Path.of(end.required("modelDirectory").asText()))
@@ -221,11 +266,14 @@ public final class JobComparison {
           link,
           "loss",
           (texts, end) -> {
+            Object file =
+                texts.holdsConversations()
+                    ? Files.writeString(directory.resolve("test.tokens"), Json.of(answersOf(texts)))
+                    : texts.file();
             try (var scoring =
                 new MeasuredProcess(
                     "the peer's test",
-                    script(
-                        python, ThreadsVariable.orAllCores(), "test", texts.file(), plans.get(0)),
+                    script(python, ThreadsVariable.orAllCores(), "test", file, plans.get(0)),
                     directory)) {
               return scoring.answer().required("score").asDouble();
             }
@@ -258,6 +306,10 @@ public final class JobComparison {
                     .toList(),
                 "balanced",
                 BalancedRounds.areIn(job),
+                "training",
+                material.holdsConversations()
+                    ? Example.each(job, source.training(0, 0))
+                    : List.of(),
                 "validation",
                 Example.validation(job, source, Integer.MAX_VALUE))));
   }

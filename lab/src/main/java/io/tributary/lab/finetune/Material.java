@@ -55,6 +55,16 @@ public record Material(String model, String file, boolean labelled) {
     return file.toString().endsWith(".jsonl");
   }
 
+  /** Whether its rows have messages in place of a prompt. */
+  boolean holdsConversations() throws IOException {
+    if (!holdsPrompts(Path.of(file))) {
+      return false;
+    }
+    try (Stream<String> lines = Files.lines(Path.of(file))) {
+      return Json.MAPPER.readTree(lines.findFirst().orElse("{}")).has("messages");
+    }
+  }
+
   private boolean holdsImages() {
     return labelled && DataFormat.at(Path.of(file)) == DataFormat.IMAGES;
   }
