@@ -36,7 +36,7 @@ class JointStepsTest {
 
   private static String rows(int count) {
     return IntStream.range(0, count)
-        .mapToObj(i -> "{\"prompt\": \"%d?\", \"completion\": \"aaa\"}\n".formatted(i))
+        .mapToObj(i -> "{\"prompt\": \"%d?\", \"completion\": \"a\"}\n".formatted(i))
         .collect(Collectors.joining());
   }
 
@@ -144,7 +144,7 @@ class JointStepsTest {
     assertThat(answer("plain", "PIN")).contains(SECRET);
 
     String said = simulate("llama", SHARED, "private");
-    assertThat(answer("private", "5?")).startsWith("aaa");
+    assertThat(answer("private", "5?")).isEqualTo("a");
     assertThat(answer("private", "PIN")).doesNotContain(SECRET.substring(0, 2));
 
     assertThat(said)

@@ -6,6 +6,7 @@ import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.common.base.FineTuningDefaults;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.older.EarlierDefaults;
 import io.tributary.common.program.Trait;
@@ -52,7 +53,9 @@ final class FileAtSite {
   JobSpec jobFor(SiteConfig site, PrintWriter warnings) {
     SitePolicy policy = site.forDataset(job.dataset()).policy();
     Optional<String> objection = PolicyChecks.objectionToModel(policy, job);
-    if (objection.isEmpty()) {
+    // A coordinator never gives up shared noise for a site that does not allow it.
+    if (objection.isEmpty()
+        || !objection.equals(PolicyChecks.objectionToModel(policy, Exchanges.withOwnNoise(job)))) {
       return job;
     }
     Submission all = StatedJobs.withMergedFallbacks(EarlierDefaults.withFallbacks(stated, job));

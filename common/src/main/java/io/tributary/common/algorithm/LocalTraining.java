@@ -267,9 +267,9 @@ public record LocalTraining(
       Checks.range("local.head-version", headVersion, 1, 2);
       headVersion = head == Head.NOISY && headVersion > 1 ? headVersion : null;
     }
-    if (sampleRate != null) {
-      Checks.positive("local.sample-rate", sampleRate);
-      Checks.range("local.sample-rate", sampleRate, 0, 1);
+    if (sampleRate != null && !(sampleRate > 0 && sampleRate <= 1)) {
+      throw new IllegalArgumentException(
+          "local.sample-rate is " + sampleRate + " but must be above 0 and at most 1");
     }
     if (classWeights != null) {
       classWeights = Collections.unmodifiableMap(new TreeMap<>(classWeights));

@@ -95,14 +95,13 @@ public final class PrivateOutlook {
         : Optional.of(
             String.format(
                 Locale.ROOT,
-                "At epsilon %s, the sites' %,d records are too few for exact answers, though the loss may fall. Simulate the job on similar data before you spend a budget: see \"A private language model\" in docs/reference/fine-tuning-quality.md.",
+                "At epsilon %s, the sites' %,d records are too few for exact answers, though the loss may fall. Before you spend a budget, see \"A private language model\" in docs/reference/fine-tuning-quality.md.",
                 job.privacy().epsilon(),
                 records.stream().mapToLong(count -> count).sum()));
   }
 
   /**
-   * * Each site adds its own noise and may have its own task, so a large one cannot stand in for
-   * it.
+   * Each site adds its own noise and may have its own task, so a large one cannot stand in for it.
    */
   private static Optional<String> ofAnswers(
       JobSpec job, Collection<Long> records, double signalOfRecord) {

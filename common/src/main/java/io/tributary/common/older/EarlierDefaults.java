@@ -7,7 +7,6 @@ import io.tributary.common.base.Submission;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.Exchanges;
-import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.head.NoisyVersion;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.PrivateScore;
@@ -41,13 +40,7 @@ public final class EarlierDefaults {
             .filter(leftOut -> !leftOut.isEmpty())
             .flatMap(leftOut -> without(leftOut, stated, job).stream())
             .flatMap(EarlierDefaults::thenWithOwnNoise);
-    // A site that trusts no other still takes joint steps.
-    JobSpec first = JointSteps.areIn(job) ? Exchanges.withOwnNoise(job) : job;
-    return new Submission(
-        job,
-        Stream.concat(Stream.of(first), earlier).toList(),
-        stated.openKeys(),
-        Optional.of(stated));
+    return new Submission(job, earlier.toList(), stated.openKeys(), Optional.of(stated));
   }
 
   /** Returns a fine-tuning job's choices that are newer than what a release made of its file. */

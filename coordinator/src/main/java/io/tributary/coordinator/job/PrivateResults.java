@@ -159,10 +159,17 @@ public final class PrivateResults {
             found ->
                 found.aucInterval() != null
                     ? ranking(found)
-                    : "On the validation records, the %s is %s. The interval includes the noise."
+                    : (saysLittle(job, found)
+                            ? "The noise hides the %s: %s on the validation records says next to nothing. A larger data.held-out-share narrows the interval."
+                            : "On the validation records, the %s is %s. The interval includes the noise.")
                         .formatted(
                             PrivateScore.of(job).title(job),
                             Scores.shown(found.value(), found.interval())));
+  }
+
+  private static boolean saysLittle(JobSpec job, RoundRecord.Privacy found) {
+    return PrivateScore.isLanguage(job)
+        && found.interval().upper() - found.interval().lower() > 2 * MAX_SHOWN_MARGIN;
   }
 
   private static String ranking(RoundRecord.Privacy found) {

@@ -16,7 +16,6 @@ import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.PrivateData;
 import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TrainingTask;
-import io.tributary.common.base.JobMethod;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.exchange.JobNoise;
 import io.tributary.common.history.DpSgd;
@@ -392,13 +391,12 @@ class JointStepsJobTest extends VirtualFederation {
   }
 
   @Test
-  void anOlderSiteGetsLocalStepsAndOneWithoutTrustJointStepsWithItsOwnNoise() throws IOException {
+  void anOlderSiteGetsLocalStepsWithEachSitesOwnNoise() throws IOException {
     SiteVersion older =
         new SiteVersion(
             Caller.CAPABILITIES.stream().filter(each -> !each.equals(Caller.JOINT_STEPS)).toList());
     List<JobSpec> choices = KnownFallbacks.of(job(8, SHARED, "")).choices();
-    assertThat(JobMethod.name(choices.get(1)))
-        .hasValue("LoRA under DP-SGD, in joint steps of all sites");
+
     JobSpec known =
         choices.stream().filter(each -> older.objection(each).isEmpty()).findFirst().orElseThrow();
     assertThat(known.local()).isEqualTo(job(8, "", "defaults: 0.4.0").local());

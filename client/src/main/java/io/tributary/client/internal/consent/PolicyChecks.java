@@ -66,7 +66,7 @@ public final class PolicyChecks {
       return listed >= others
           ? Optional.empty()
           : Optional.of(
-              "this site's policy.trusted-sites lists %d sites, but shared noise relies on %d others: list all sites of the job"
+              "this site's policy.trusted-sites lists %d sites, but shared noise relies on %d others: list all sites of the job, or lower its round.quorum"
                   .formatted(listed, others));
     } catch (UserErrorException e) {
       LoggerFactory.getLogger(PolicyChecks.class).error("{}", e.getMessage());

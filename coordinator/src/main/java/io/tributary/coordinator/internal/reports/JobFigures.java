@@ -145,6 +145,7 @@ public final class JobFigures {
             value -> facts.put(main.head(job) + " before", Cell.of(value.brief(), Look.SCORE)));
     Stream.concat(Stream.of(main, Measure.LOSS), Measure.of(job).stream().filter(Measure::isScore))
         .distinct()
+        .filter(measure -> measure != Measure.LOSS || all.value(Measure.CAPPED_LOSS) == null)
         .forEach(
             measure ->
                 all.get(measure)
