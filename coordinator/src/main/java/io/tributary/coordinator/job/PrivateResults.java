@@ -169,7 +169,8 @@ public final class PrivateResults {
 
   private static boolean saysLittle(JobSpec job, RoundRecord.Privacy found) {
     return PrivateScore.isLanguage(job)
-        && found.interval().upper() - found.interval().lower() > 2 * MAX_SHOWN_MARGIN;
+        && (found.value() <= 0
+            || found.interval().upper() - found.interval().lower() > 2 * MAX_SHOWN_MARGIN);
   }
 
   private static String ranking(RoundRecord.Privacy found) {
