@@ -100,8 +100,6 @@ sections:
              ours: "{0.ours.peakBytes / 1e6} MB", beside: "{0.peer.peakBytes / 1e6} MB"}
           - {claim: "Answering a file of prompts with that model", value: 1.ours.seconds / 1.transformers.seconds,
              ours: "{1.ours.seconds} s for {1.prompts} prompts", beside: "{1.transformers.seconds} s, {1.transformers.same} equal answers ({1.transformers.name})"}
-          - {claim: "… beside llama.cpp's server in f16, in a build without AVX", value: 1.ours.seconds / 1.llamaCpp.seconds,
-             ours: "{1.ours.seconds} s", beside: "{1.llamaCpp.seconds} s, {1.llamaCpp.same} equal answers"}
     notes: |
       Every ratio on this page is our time, memory or bytes divided by those of the peer, so **lower is better**. Steps use two threads.
       **The peer computes in float32.** Our LoRA rows have the default precision, [int8](design/engines.md#int8), and a row in float32 compares equal arithmetic.
@@ -113,8 +111,7 @@ sections:
 
       ```
       python3.12 -m venv peers && peers/bin/pip install -r lab/peers/requirements.txt
-      micromamba create -p ./llama -c conda-forge llama.cpp=9222
-      export TRIBUTARY_PEER_PYTHON=$PWD/peers/bin/python PATH=$PATH:$PWD/llama/bin
+      export TRIBUTARY_PEER_PYTHON=$PWD/peers/bin/python
       ./tributary bench finetune      # also one thread, and bfloat16
       ./tributary bench predict
       ./tributary bench federation
@@ -138,7 +135,7 @@ sections:
         Flower trains its head with the adapters, for as many epochs, at our first learning rate. It has no TLS, finds the base model on disk, and keeps it loaded between rounds (`start_client`). It is not compiled, since compiling would count here.
         It has our first weights and validation sets, but draws its own batches. It does not tie its copies of A, so its updates are larger, but our sites also send the head's sums.
       - **The language model's job** has the README's two lines, on [the task `commands`](reference/fine-tuning-quality.md#method) (`--prompts DIR`). It is timed like the classifier's, so its three sites share two cores. Flower takes the same [balanced rounds](design/balanced-rounds.md), and keeps its last model. A right answer equals the test set's exactly. The quality page's share is from a simulation, and 180 answers leave each share uncertain by about 0.04.
-      - **Answering** is greedy, up to 200 tokens, and timed after a turn of 16 prompts. The peers get the merged export. Transformers takes sorted batches of 50 in float32, and llama.cpp has 32 slots, which keep the prompts' common beginning. **conda-forge's build of it uses no AVX**, so one that is built for the processor would be far faster; that was not measured.
+      - **Answering** is greedy, up to 200 tokens, and timed after a turn of 16 prompts. Transformers gets the merged export, and takes sorted batches of 50 in float32. `bench predict` also compares with a `llama-server` on the `PATH`, but only if it is built for the processor, as `cmake` does by default in llama.cpp's sources. conda-forge's build is not, and this page has no figure for it.
 
   - title: Small models without a pretrained base
     runs:
