@@ -215,7 +215,7 @@ public final class FineTuningEngine implements HeadEncoder {
   private double step(float[] parameters, TokenBatch batch, float[] gradient) {
     replicas.close(); // training needs their memory
     List<MicroBatch> micros = MicroBatch.of(space.sizes, batch, true);
-    micros.forEach(micro -> provideFor(micro.longest()));
+    micros.forEach(micro -> provideFor(micro.rows()));
     space.load(parameters, kept);
     space.parameters.startGradient(gradient);
     int targets = Math.max(1, batch.targetCount());

@@ -12,6 +12,10 @@ import org.jspecify.annotations.Nullable;
 /** Examples that are computed together, one below the other and without padding. */
 final class MicroBatch {
   private static final int WORTH_SHARING = 4;
+
+  /** With so many common tokens, long conversations share a pass although it takes more memory. */
+  private static final int WORTH_MEMORY = 64;
+
   final List<Example> examples = new ArrayList<>();
   final List<Sequence> sequences = new ArrayList<>();
   private final StepSizes sizes;
@@ -66,13 +70,13 @@ final class MicroBatch {
     int common = shares && rows > 0 ? example.sharedWith(examples.get(0)) : 0;
     int from = beginning != null ? beginning.length : common < WORTH_SHARING ? 0 : common;
     int end = example.tokens().length;
+    int longer = Math.max(longest, end);
+    int limit =
+        beginning == null && from >= WORTH_MEMORY && longer > maxRows
+            ? Math.min(2 * longer, sizes.model().contextLength())
+            : maxRows;
     if (rows > 0
-        && !sizes.holds(
-            maxRows,
-            examples.size() + 1,
-            Math.max(longest, end),
-            rows + end - from,
-            shared + from)) {
+        && !sizes.holds(limit, examples.size() + 1, longer, rows + end - from, shared + from)) {
       return false;
     }
     sequences.add(
@@ -87,13 +91,13 @@ final class MicroBatch {
     examples.add(example);
     rows += end - from;
     shared += from;
-    longest = Math.max(longest, end);
+    longest = longer;
     return true;
   }
 
-  /** The tokens of its longest example. */
-  int longest() {
-    return longest;
+  /** The tokens that it computes. */
+  int rows() {
+    return rows;
   }
 
   /** The rows that answer. */

@@ -34,7 +34,8 @@ record StepSizes(TransformerConfig model, BackendKind backend) {
 
   /**
    * Most tokens of a micro-batch. One whole sequence is enough for a long context, so a machine
-   * that can do the job at all needs no smaller one. A longer conversation has one of its own.
+   * that can do the job at all needs no smaller one. A longer conversation has one of its own, or
+   * shares it with one that begins alike.
    */
   int microBatchRows() {
     boolean small = (long) model.layers() * model.width() <= SMALL_MODEL;

@@ -86,6 +86,16 @@ class SharedBeginningsTest {
   }
 
   @Test
+  void longConversationsThatBeginAlikeShareAStepAndOthersDoNot() {
+    TransformerConfig config = cases.model("llama", BackendCases.LORA, "");
+    List<Example> texts = Example.of(config, conversations(config, 0, 3), true);
+    StepSizes sizes = new StepSizes(config, BackendKind.CPU);
+    assertThat(MicroBatch.of(sizes, List.of(texts.get(0), texts.get(2), texts.get(1)), 100, null))
+        .extracting(MicroBatch::rows)
+        .containsExactly(SYSTEM + 25 + 27, SYSTEM + 26);
+  }
+
+  @Test
   void onlyATextWhoseBeginningIsItsOwnComputesIt() {
     TransformerConfig config = cases.model("llama", BackendCases.LORA, "");
     try (Workspace space =
