@@ -3,6 +3,8 @@
 usage: answer_turns.py transformers|llama.cpp EXPORT TURNS THREADS MAX_TOKENS
 """
 
+from __future__ import annotations
+
 import http.client
 import importlib
 import json
