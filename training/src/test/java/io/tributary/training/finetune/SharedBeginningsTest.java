@@ -74,13 +74,17 @@ class SharedBeginningsTest {
       List<Double> together = losses(engine, weights, all);
       assertThat(together)
           .zipSatisfy(alone, (found, own) -> assertThat(found).isCloseTo(own, within(1e-4)));
-      try (ForwardQueue unused = engine.forwardQueue()) {
-        assertThat(losses(engine, TinyCheckpoints.shaken(config.layout(), 2), all))
-            .isNotEqualTo(together);
+      try (ForwardQueue queue = engine.forwardQueue()) {
+        float[] other = TinyCheckpoints.shaken(config.layout(), 2);
+        queue.submit(
+            same -> losses(engine, other, all), found -> assertThat(found).isNotEqualTo(together));
       }
-      try (ForwardQueue unused = engine.forwardQueue()) {
-        assertThat(losses(engine, weights, conversations(config, 2, TEXTS))).isNotEmpty();
-        assertThat(losses(engine, weights, all)).isEqualTo(together);
+      try (ForwardQueue queue = engine.forwardQueue()) {
+        queue.submit(
+            same -> losses(engine, weights, conversations(config, 2, TEXTS)),
+            found -> assertThat(found).isNotEmpty());
+        queue.submit(
+            same -> losses(engine, weights, all), found -> assertThat(found).isEqualTo(together));
       }
     }
   }

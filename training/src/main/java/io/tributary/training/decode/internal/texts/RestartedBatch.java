@@ -79,7 +79,7 @@ final class RestartedBatch implements RunningBatch {
         && !waiting.isEmpty()
         && (next.isEmpty()
             || next.stream().mapToLong(Entry::length).sum() + waiting.element().length
-                <= MAX_POSITIONS)) {
+                <= maxPositions)) {
       next.add(waiting.remove());
     }
     if (next.isEmpty()) {
