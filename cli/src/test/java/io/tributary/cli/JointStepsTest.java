@@ -75,7 +75,8 @@ class JointStepsTest {
       delimiter = '|',
       value = {
         "rounds: 7 | true",
-        "local: {learning-rate: 0.1} | true",
+        "local: {learning-rate: 0.1} | false",
+        "local: {learning-rate: 0.1, sample-rate: 0.5} | true",
         "local: {steps: 4} | false",
         "local: {batch-size: 8} | false",
         "defaults: 0.4.0 | false",

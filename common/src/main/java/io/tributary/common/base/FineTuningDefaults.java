@@ -632,7 +632,7 @@ public final class FineTuningDefaults {
                     "update")
                 .noneMatch(stated::states)
             && !is("local.optimizer", "sgd")
-            && (!stated.states("local.batch-size")
+            && (Stream.of("local.batch-size", "local.learning-rate").noneMatch(stated::states)
                 || stated.keys().at("/privacy/shared-noise").asBoolean()));
   }
 
