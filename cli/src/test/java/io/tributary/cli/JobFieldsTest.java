@@ -215,8 +215,11 @@ class JobFieldsTest {
     JsonNode job = resolved(of.stated());
     String rate = spelled(job, "local.learning-rate");
     String lastRate = spelled(job, "local.final-learning-rate");
+    boolean joint = job.get("local").hasNonNull("sample-rate");
     String round;
-    if (of.stated().at("/local/steps").isInt() || of.stated().at("/local/epochs").isInt()) {
+    if (joint) {
+      round = spelled(job, "local.steps") + " joint step";
+    } else if (of.stated().at("/local/steps").isInt() || of.stated().at("/local/epochs").isInt()) {
       round = "as stated";
     } else if (job.get("local").hasNonNull("epochs")) {
       round = spelled(job, "local.epochs") + " epoch";
@@ -228,7 +231,7 @@ class JobFieldsTest {
         .formatted(
             of.row(),
             rate.equals(lastRate) ? rate : rate + ", falling to " + lastRate,
-            spelled(job, "local.batch-size"),
+            spelled(job, "local.batch-size") + (joint ? " at all sites" : ""),
             round,
             job.at("/server/momentum").asText("none"),
             "`" + job.path("keep").asText("last") + "`");
