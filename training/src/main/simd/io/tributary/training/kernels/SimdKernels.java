@@ -2,6 +2,7 @@ package io.tributary.training.kernels;
 
 import static jdk.incubator.vector.FloatVector.broadcast;
 import static jdk.incubator.vector.FloatVector.fromArray;
+import static jdk.incubator.vector.VectorOperators.ASHR;
 import static jdk.incubator.vector.VectorOperators.I2B;
 import static jdk.incubator.vector.VectorOperators.I2F;
 import static jdk.incubator.vector.VectorOperators.I2S;
@@ -9,9 +10,9 @@ import static jdk.incubator.vector.VectorOperators.LSHL;
 import static jdk.incubator.vector.VectorOperators.LSHR;
 import static jdk.incubator.vector.VectorOperators.MAX;
 import static jdk.incubator.vector.VectorOperators.S2I;
+import static jdk.incubator.vector.VectorOperators.XOR;
 
 import java.nio.IntBuffer;
-import java.util.Arrays;
 import jdk.incubator.vector.ByteVector;
 import jdk.incubator.vector.FloatVector;
 import jdk.incubator.vector.IntVector;
@@ -131,12 +132,21 @@ final class SimdKernels extends PlainKernels {
   @Override
   public double sum(float[] x, int n) {
     int whole = n & -LANES;
-    float[] lanes = new float[LANES];
     double sum = 0;
     for (int first = 0; first < whole; first += RUN) {
       // The sums stay in memory. In a variable, Java 17 boxed them in about every second process.
-      Arrays.fill(lanes, 0);
-      for (int i = first, end = Math.min(whole, first + RUN); i < end; i += LANES) {
+      // Each trip through memory is slow, so it takes four vectors.
+      float[] lanes = new float[LANES];
+      int end = Math.min(whole, first + RUN);
+      int i = first;
+      for (; i + 4 * LANES <= end; i += 4 * LANES) {
+        fromArray(FLOATS, x, i)
+            .add(fromArray(FLOATS, x, i + LANES))
+            .add(fromArray(FLOATS, x, i + 2 * LANES).add(fromArray(FLOATS, x, i + 3 * LANES)))
+            .add(fromArray(FLOATS, lanes, 0))
+            .intoArray(lanes, 0);
+      }
+      for (; i < end; i += LANES) {
         fromArray(FLOATS, lanes, 0).add(fromArray(FLOATS, x, i)).intoArray(lanes, 0);
       }
       sum += total(lanes, 0, LANES);
@@ -147,18 +157,21 @@ final class SimdKernels extends PlainKernels {
     return sum;
   }
 
+  /** Integers compare in one instruction, and floats with their NaN in five. */
   @Override
   public float max(float[] x, int n) {
-    int whole = n & -LANES;
-    if (n < 2 * WIDTH) {
+    if (n < LANES) {
       return super.max(x, n);
     }
-    FloatVector largest = fromArray(FLOATS, x, n - LANES);
-    for (int i = 0; i < whole; i += LANES) {
-      FloatVector next = fromArray(FLOATS, x, i);
-      largest = largest.blend(next, largest.lt(next));
+    IntVector max = IntVector.broadcast(INTS, Integer.MIN_VALUE);
+    for (int i = 0; i < n; i += LANES) {
+      IntVector bits =
+          (IntVector) fromArray(FLOATS, x, Math.min(i, n - LANES)).reinterpretShape(INTS, 0);
+      // With the lower bits of negative floats flipped, the bits have the order of the floats.
+      max = max.max(bits.lanewise(ASHR, 31).and(Integer.MAX_VALUE).lanewise(XOR, bits));
     }
-    return super.max(largest.toArray(), LANES);
+    int ordered = max.reduceLanes(MAX);
+    return Float.intBitsToFloat(ordered ^ ((ordered >> 31) & Integer.MAX_VALUE));
   }
 
   @Override
@@ -404,7 +417,8 @@ final class SimdKernels extends PlainKernels {
     }
     for (int i = 0; i < n; i += LANES) {
       IntVector exact =
-          ((IntVector) fromArray(FLOATS, x, i).reinterpretShape(INTS, 0)).sub(IntVector.fromArray(INTS, offsets, i));
+          ((IntVector) fromArray(FLOATS, x, i).reinterpretShape(INTS, 0))
+              .sub(IntVector.fromArray(INTS, offsets, i));
       ((FloatVector) exact.convertShape(I2F, FLOATS, 0)).mul(scale).intoArray(x, i);
     }
   }

@@ -38,7 +38,7 @@ public final class CpuBackend implements Backend, RecordPacking {
     this.matmuls = matmuls;
     // Generation streams whole rows, and oneDNN packs the operands of bfloat16 itself.
     this.packs = !generates && matmuls instanceof BlasMatmuls;
-    this.parameters = new CpuParameters(generates);
+    this.parameters = new CpuParameters(generates, matmuls instanceof Bfloat16Matmuls);
     this.angles = new RotaryAngles(config);
   }
 

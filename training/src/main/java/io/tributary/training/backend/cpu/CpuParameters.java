@@ -22,14 +22,17 @@ final class CpuParameters implements Parameters {
   private final Storage.Borrowed gradient = new Storage.Borrowed();
   private final List<Copy> copies = new ArrayList<>();
   private final boolean copied;
+  private final boolean bfloat16;
 
   /**
    * None yet.
    *
    * @param copied true for generation, which copies the values once and has no gradient
+   * @param bfloat16 whether the layers round their matrices, which the copies then do once for all
    */
-  CpuParameters(boolean copied) {
+  CpuParameters(boolean copied, boolean bfloat16) {
     this.copied = copied;
+    this.bfloat16 = bfloat16;
   }
 
   @Override
@@ -41,7 +44,10 @@ final class CpuParameters implements Parameters {
         && current.rows > 1
         && tensor.name().endsWith(ModelTensors.weight(""))) {
       // Otherwise every matmul of both passes would add the change to the base anew.
-      Matrix sum = Matrix.packed(current.rows, current.columns, false);
+      Matrix sum =
+          bfloat16
+              ? Matrix.allocate(current.rows, current.columns, true)
+              : Matrix.packed(current.rows, current.columns, false);
       copies.add(new Copy(current, sum));
       return new Weight(sum, Matrix.within(gradient, tensor), false);
     }
