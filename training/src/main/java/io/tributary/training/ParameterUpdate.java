@@ -43,7 +43,10 @@ public final class ParameterUpdate {
 
   private static final float[] ZEROS = new float[BLOCK];
 
-  /** Of each tensor, the blocks that have had a gradient. Most rows of an embedding never have. */
+  /**
+   * Of each tensor, the blocks that have had a gradient. Most rows of an embedding never have, so a
+   * block's moments are set to zero only when it first moves.
+   */
   private final Map<String, boolean[]> moving = new HashMap<>();
 
   private final List<TensorSpec> trained;
@@ -77,14 +80,14 @@ public final class ParameterUpdate {
     this(layout, local, learningRate, start, moments, (purpose, length) -> new float[length]);
   }
 
-  /** The same with a source of zeroed arrays, by their purpose and length. */
+  /** The same with a source of arrays, by their purpose and length. They may hold any values. */
   ParameterUpdate(
       Layout layout,
       LocalTraining local,
       double learningRate,
       float[] start,
       Moments moments,
-      BiFunction<String, Integer, float[]> zeros) {
+      BiFunction<String, Integer, float[]> arrays) {
     this.trained = layout.trainableTensors();
     this.local = local;
     this.learningRate = learningRate;
@@ -92,8 +95,8 @@ public final class ParameterUpdate {
     this.start = start;
     boolean adaptive = local.optimizer() == LocalTraining.Optimizer.ADAMW;
     // For trainable values only, packed: of a model with adapters that is a small part.
-    this.means = zeros.apply("means", adaptive ? layout.trainableCount() : 0);
-    this.squares = zeros.apply("squares", adaptive ? layout.trainableCount() : 0);
+    this.means = arrays.apply("means", adaptive ? layout.trainableCount() : 0);
+    this.squares = arrays.apply("squares", adaptive ? layout.trainableCount() : 0);
   }
 
   /** From now on this is added to every gradient: trainable values in layout order, or null. */
@@ -148,11 +151,37 @@ public final class ParameterUpdate {
 
   /** Saves or restores all that it has learned. */
   public void store(StoredFields fields) throws IOException {
+    if (!restored && means.length > 0) {
+      clearRestingBlocks();
+    }
     int before = steps;
     steps = fields.count(steps);
     restored |= steps != before;
     fields.floats(means);
     fields.floats(squares);
+  }
+
+  private void clearRestingBlocks() {
+    int packed = 0;
+    for (TensorSpec tensor : trained) {
+      boolean[] moves = movingBlocks(tensor);
+      for (int block = 0; block < moves.length; block++) {
+        if (!moves[block]) {
+          clearMoments(packed + block * BLOCK, Math.min(BLOCK, tensor.size() - block * BLOCK));
+        }
+      }
+      packed += tensor.size();
+    }
+  }
+
+  private void clearMoments(int first, int count) {
+    System.arraycopy(ZEROS, 0, means, first, count);
+    System.arraycopy(ZEROS, 0, squares, first, count);
+  }
+
+  private boolean[] movingBlocks(TensorSpec tensor) {
+    return moving.computeIfAbsent(
+        tensor.name(), name -> new boolean[(tensor.size() - 1) / BLOCK + 1]);
   }
 
   private void addProximalTerm(float[] parameters, float[] gradient) {
@@ -224,8 +253,7 @@ public final class ParameterUpdate {
       int packed,
       float scale,
       float kept) {
-    boolean[] moves =
-        moving.computeIfAbsent(tensor.name(), name -> new boolean[(tensor.size() - 1) / BLOCK + 1]);
+    boolean[] moves = movingBlocks(tensor);
     int size = tensor.size();
     ComputeThreads.splitRows(
         moves.length,
@@ -234,12 +262,16 @@ public final class ParameterUpdate {
           for (int block = first; block < end; block++) {
             int from = (int) tensor.offset() + block * BLOCK;
             int to = from + Math.min(BLOCK, size - block * BLOCK);
-            moves[block] =
-                moves[block] || restored || !Arrays.equals(gradient, from, to, ZEROS, 0, to - from);
-            if (moves[block]) {
+            if (!restored
+                && !moves[block]
+                && !Arrays.equals(gradient, from, to, ZEROS, 0, to - from)) {
+              clearMoments(packed + block * BLOCK, to - from);
+              moves[block] = true;
+            }
+            if (restored || moves[block]) {
               adamW(parameters, gradient, from, to, packed + block * BLOCK, scale, kept);
             } else if (kept != 1) {
-              sgd(parameters, gradient, from, to, 0, kept); // the decay alone
+              decay(parameters, from, to, kept);
             }
           }
         });
@@ -272,6 +304,12 @@ public final class ParameterUpdate {
       v[j] = beta2 * v[j] + rest2 * g * g;
       float root = (float) Math.sqrt(v[j] * squareCorrection);
       parameters[i] = parameters[i] * kept - correctedRate * m[j] / (root + epsilon);
+    }
+  }
+
+  private static void decay(float[] parameters, int from, int to, float kept) {
+    for (int i = from; i < to; i++) {
+      parameters[i] *= kept;
     }
   }
 

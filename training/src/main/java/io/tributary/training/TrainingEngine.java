@@ -28,7 +28,6 @@ import io.tributary.training.frozen.HeadVectors;
 import io.tributary.training.frozen.OwnClasses;
 import io.tributary.training.natives.PlatformSupport;
 import java.lang.ref.SoftReference;
-import java.util.Arrays;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -170,12 +169,11 @@ public final class TrainingEngine implements AutoCloseable {
 
   /**
    * New arrays of a whole model's size would cost each task a full garbage collection. These are
-   * given up when the heap is short.
+   * given up when the heap is short. They may still hold an earlier task's values.
    */
-  private float[] zeros(String purpose, int length) {
+  private float[] spareArray(String purpose, int length) {
     float[] known = spare.containsKey(purpose) ? spare.get(purpose).get() : null;
     if (known != null && known.length == length) {
-      ComputeThreads.splitValues(0, length, (from, to) -> Arrays.fill(known, from, to, 0));
       return known;
     }
     float[] made = new float[length];
@@ -254,7 +252,7 @@ public final class TrainingEngine implements AutoCloseable {
     BatchStream batches = new BatchStream(data, batchSeed);
     TokenBatch batch = TokenBatch.of(config, local.batchSize());
     batch.setClassWeights(classWeights(local));
-    float[] gradient = zeros("gradient", parameters.length);
+    float[] gradient = spareArray("gradient", parameters.length);
     ParameterUpdate update =
         new ParameterUpdate(
                 solved.map(LastLayer::frozen).orElse(model.layout()),
@@ -262,7 +260,7 @@ public final class TrainingEngine implements AutoCloseable {
                 learningRate,
                 model.parameters(),
                 moments,
-                this::zeros)
+                this::spareArray)
             .correctedBy(correction);
     if (model.engine() instanceof FineTuningEngine) {
       update.useVectorNorm();

@@ -96,6 +96,41 @@ class ParameterUpdateTest {
   }
 
   @Test
+  void whatAnEarlierTaskLeftInTheMomentsIsNeitherUsedNorSaved() throws IOException {
+    Layout large = Layout.builder().add("bias", ZEROS, 3).add("matrix", ZEROS, 5, 1000).build();
+    LocalTraining local = new LocalTraining(Optimizer.ADAMW, 0.1, null, null, 0.1, 1.0, 1, null, 1);
+    List<List<float[]>> outcomes = new ArrayList<>();
+    for (float left : new float[] {0, 7}) {
+      float[] p = new float[large.parameterCount()];
+      Arrays.fill(p, 1);
+      ParameterUpdate update =
+          new ParameterUpdate(
+              large,
+              local,
+              0.1,
+              p.clone(),
+              ParameterUpdate.Moments.USUAL,
+              (purpose, length) -> {
+                float[] used = new float[length];
+                Arrays.fill(used, left);
+                return used;
+              });
+      List<float[]> seen = new ArrayList<>();
+      for (int moved : new int[] {1500, 5002, 1}) {
+        float[] gradient = new float[p.length];
+        gradient[moved] = 1;
+        update.apply(p, gradient);
+        seen.add(p.clone());
+        if (moved == 5002) {
+          update.store(values -> seen.add(values.clone()));
+        }
+      }
+      outcomes.add(seen);
+    }
+    assertThat(outcomes.get(1)).hasSize(6).containsExactlyElementsOf(outcomes.get(0));
+  }
+
+  @Test
   void clippingScalesTheWholeGradientToTheNorm() {
     float[] p = {0, 0, 0, 0, 0};
     // Trainable norm is 5; what the frozen tensor would have does not count.

@@ -150,8 +150,7 @@ final class CpuAttention implements AttentionOps {
       for (int row = 0; row < weights.rows; row++) {
         weights.get(row, p);
         gradScores.get(row, g);
-        Vectors.shiftAndScale(g, Vectors.dot(g, p, g.length), scale, g.length);
-        Vectors.multiply(g, p, g.length);
+        Vectors.softmaxGradient(g, p, scale);
         gradScores.put(row, g);
       }
     }

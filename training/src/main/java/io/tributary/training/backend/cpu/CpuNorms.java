@@ -37,16 +37,8 @@ final class CpuNorms {
   static void backward(Normalization norm, Matrix gradient) {
     int width = gradient.columns;
     Matrix normalized = (Matrix) norm.normalized();
-    if (norm.bias() != null && norm.bias().gradient() instanceof Matrix gradBias) {
-      gradBias.add(gradient);
-    }
-    if (norm.gain().gradient() instanceof Matrix gradGain) {
-      float[] sum = gradGain.row(0);
-      for (int row = 0; row < gradient.rows; row++) {
-        Vectors.addProducts(sum, gradient.row(row), normalized.row(row));
-      }
-      gradGain.put(0, sum);
-    }
+    ComputeThreads.splitRows(
+        width, gradient.rows, (from, to) -> addWeightGradients(norm, gradient, from, to - from));
     float[] gains = values(norm.gain());
     float[] inverseRms = new float[gradient.rows];
     ((Matrix) norm.inverseRms()).getAll(inverseRms);
@@ -66,6 +58,27 @@ final class CpuNorms {
             gradient.put(row, g);
           }
         });
+  }
+
+  /** Each column is summed in the order of the rows, so any thread may take it. */
+  private static void addWeightGradients(
+      Normalization norm, Matrix gradient, int first, int count) {
+    Matrix own = gradient.columns(first, count);
+    if (norm.bias() != null && norm.bias().gradient() instanceof Matrix gradBias) {
+      gradBias.columns(first, count).add(own);
+    }
+    if (norm.gain().gradient() instanceof Matrix gradGain) {
+      Matrix normalized = ((Matrix) norm.normalized()).columns(first, count);
+      float[] sum = gradGain.columns(first, count).row(0);
+      float[] g = new float[count];
+      float[] n = new float[count];
+      for (int row = 0; row < own.rows; row++) {
+        own.get(row, g);
+        normalized.get(row, n);
+        Vectors.addProducts(sum, g, n);
+      }
+      gradGain.columns(first, count).put(0, sum);
+    }
   }
 
   static void forwardByHead(Normalization norm, Matrix heads) {

@@ -61,6 +61,14 @@ final class Vectors {
     return largest + StrictMath.log(sum);
   }
 
+  /** Turns the gradient g of probabilities p into scale · p · (g − Σ g·p). */
+  static void softmaxGradient(float[] g, float[] p, float scale) {
+    float mean = dot(g, p, g.length);
+    for (int i = 0; i < g.length; i++) {
+      g[i] = (g[i] - mean) * scale * p[i];
+    }
+  }
+
   /** x = 1 / (1 + e^−x). */
   static void sigmoid(float[] x) {
     KERNELS.exp(x, 0, -1, x.length);
