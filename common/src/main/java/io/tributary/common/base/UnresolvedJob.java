@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.config.ClosestName;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.YamlTree;
+import io.tributary.common.config.internal.ForeignKeys;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.model.HeadRules;
@@ -54,11 +55,14 @@ public final class UnresolvedJob {
     this.statedHead = TaskKeys.statedHead(keys, source);
     for (Map.Entry<String, JsonNode> stated : keys.get("model").properties()) {
       if (!MODEL_KEYS.contains(stated.getKey())) {
-        Optional<String> meant = ClosestName.of(stated.getKey(), MODEL_KEYS);
-        if (meant.isPresent()) {
-          throw refused(
-              "unknown key model.%s: did you mean model.%s?"
-                  .formatted(stated.getKey(), meant.get()));
+        Optional<String> advice =
+            ForeignKeys.advice(stated.getKey())
+                .or(
+                    () ->
+                        ClosestName.of(stated.getKey(), MODEL_KEYS)
+                            .map(meant -> "did you mean model." + meant + "?"));
+        if (advice.isPresent()) {
+          throw refused("unknown key model.%s: %s".formatted(stated.getKey(), advice.get()));
         }
         throw refused(
             "model.%s does not go with model.from, which brings sizes, tokenizer and head (a classifier's follows from data.classes): keys here are %s"

@@ -43,7 +43,6 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.yaml.snakeyaml.LoaderOptions;
 
 /**
@@ -175,7 +174,8 @@ public final class ConfigReader {
       }
       // Before the values are looked at: a mistyped key would otherwise be reported as a missing
       // one.
-      refuseUnknownKeys(mapper, tree, wanted, "", faults);
+      KeyAdvice advice = new KeyAdvice(wanted, record -> keysOf(mapper, record));
+      refuseUnknownKeys(mapper, tree, wanted, "", faults, advice);
       ReadAs readAs = type.getAnnotation(ReadAs.class);
       if (readAs == null) {
         return mapper.readValue(bytes, type);
@@ -246,17 +246,17 @@ public final class ConfigReader {
   }
 
   private static void refuseUnknownKeys(
-      ObjectMapper mapper, JsonNode node, JavaType type, String parent, ConfigFaults faults) {
+      ObjectMapper mapper, JsonNode node, JavaType type, String parent, ConfigFaults faults, KeyAdvice advice) {
     if (node != null && node.isArray() && type.isCollectionLikeType()) {
       for (int i = 0; i < node.size(); i++) {
         String item = parent + "[" + i + "]";
-        refuseUnknownKeys(mapper, node.get(i), type.getContentType(), item, faults);
+        refuseUnknownKeys(mapper, node.get(i), type.getContentType(), item, faults, advice);
       }
     }
     if (node != null && type.isMapLikeType()) {
       for (Map.Entry<String, JsonNode> entry : node.properties()) {
         refuseUnknownKeys(
-            mapper, entry.getValue(), type.getContentType(), parent + "." + entry.getKey(), faults);
+            mapper, entry.getValue(), type.getContentType(), parent + "." + entry.getKey(), faults, advice);
       }
     }
     if (node == null || !node.isObject() || !type.isRecordType()) {
@@ -283,9 +283,9 @@ public final class ConfigReader {
                 .map(telltale -> "this looks like " + TELLTALES.get(telltale) + " file; ")
                 .orElse("");
         throw faults.ofKey(
-            key, "unknown key " + key + ": " + kind + advice(entry.getKey(), group, known));
+            key, "unknown key " + key + ": " + kind + advice.of(entry.getKey(), group, known.keySet()));
       }
-      refuseUnknownKeys(mapper, entry.getValue(), valueType, key, faults);
+      refuseUnknownKeys(mapper, entry.getValue(), valueType, key, faults, advice);
     }
   }
 
@@ -298,23 +298,6 @@ public final class ConfigReader {
             })
         .map(Map.Entry::getKey)
         .findFirst();
-  }
-
-  private static String advice(String key, String group, Map<String, JavaType> known) {
-    if (key.contains(":")) {
-      return "write a space behind the colon";
-    } else if ((group + key).equals("model.from")) {
-      return "here it must be resolved already; give the job's file to `tributary job submit`, `coordinator start` or `simulate`, or in Java to JobFiles.read";
-    } else if (key.matches("[0-9]+")) { // learning-rate: 0,01
-      return "a number has a full stop, not a comma";
-    }
-    return ClosestName.of(
-            key,
-            group.equals("model.")
-                ? Stream.concat(known.keySet().stream(), Stream.of("from")).toList()
-                : known.keySet())
-        .map(name -> "did you mean " + group + name + "?")
-        .orElseGet(() -> "known keys here are " + String.join(", ", known.keySet()));
   }
 
   private static String firstLine(String message) {

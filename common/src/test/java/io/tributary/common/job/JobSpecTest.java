@@ -92,6 +92,12 @@ class JobSpecTest {
           name: shakespeare       | name: Big Job            | name is Big Job but must have
           seed: 7                 | update: {max-abs: 1e12, max-weight: 1099511627776} | leaves -22 after the point
           seed: 7                 | aggregation: {rule: krum, byzantine: 2} | round.quorum is 6 but the rule krum needs 7
+          seed: 7                 | learning_rate: 0.1       | unknown key learning_rate: the key is local.learning-rate, written as local: {learning-rate: ...}
+          seed: 7                 | epochs: 2                | unknown key epochs: the key is local.epochs, written as local: {epochs: ...}. It counts the passes in each round
+          seed: 7                 | r: 8                     | unknown key r: the key is model.tuning.rank, written as model: {tuning: {rank: ...}}
+          epochs: 1               | num-rounds: 1            | unknown key local.num-rounds: the key is rounds, at the top level
+          seed: 7                 | server: {lr: 1}          | unknown key server.lr: did you mean server.learning-rate?
+          seed: 7                 | held_out_share: 0.2      | unknown key held_out_share: did you mean data.held-out-share, written as data: {held-out-share: ...}?
           seed: 7                 | zebra: 7                 | unknown key zebra: known keys here are aggregation, algorithm, analysis, data
           """)
   void refusesWithKeyValueBoundAndAdvice(String good, String bad, String message) {

@@ -220,6 +220,10 @@ class ModelFromTest {
             "must be a text",
             "from: m, tuning: lora",
             "a group of keys",
+            "from: m, r: 2",
+            "unknown key model.r: the key is model.tuning.rank",
+            "from: m, tuning: {lora_alpha: 2}",
+            "unknown key model.tuning.lora_alpha: the key is model.tuning.alpha",
             "from: m, tuning: {rnak: 2}",
             "model.tuning.rank")
         .forEach(
