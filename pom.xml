@@ -507,7 +507,7 @@
           <version>3.6.2</version>
         </plugin>
         <plugin>
-          <!-- Types that only programs of that release need: docs/reference/upgrading-java.md. -->
+          <!-- Types that only programs of that release need: docs/upgrading.md. -->
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>build-helper-maven-plugin</artifactId>
           <version>3.6.0</version>

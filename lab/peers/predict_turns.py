@@ -19,7 +19,7 @@ BATCH = 32
 
 
 def in_onnxruntime(model: Any, tokenizer: Any, file: Path, threads: int) -> Callable[[dict[str, Any]], Any]:
-    """Exports as docs/how-to/predicting.md does."""
+    """Exports as docs/reference/export.md does."""
     sample = dict(tokenizer(["a text", "a somewhat longer text"], padding=True, return_tensors="pt"))
     shapes = {name: {0: "texts", 1: "tokens"} for name in sample}
     torch.onnx.export(model, (), file, kwargs=sample, output_names=["logits"], dynamo=True, dynamic_shapes=shapes)

@@ -35,10 +35,10 @@ class OnnxGuideTest {
             "Can I pay for my Friday visit later, or must I bring the money?",
             "The weather is fine",
             "Move my visit. ".repeat(20) + "The bill is too high. ".repeat(13));
-    String guide = Files.readString(Path.of("../docs/how-to/predicting.md"));
+    String guide = Files.readString(Path.of("../docs/reference/export.md"));
     here.write(
         "guide.py",
-        guide.split("```python", -1)[1].split("```", -1)[0]
+        guide.substring(guide.indexOf("### A text classifier")).split("```python", -1)[1].split("```", -1)[0]
             + "open('found.json', 'w').write(str([torch.tensor(logits(text)).softmax(0).tolist() for text in %s]))"
                 .formatted(Json.of(texts)));
     Process process =

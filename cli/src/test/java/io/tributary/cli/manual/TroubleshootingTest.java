@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -17,7 +18,9 @@ class TroubleshootingTest {
       Manual.matches("(\"[^\\n]*\")", Manual.joined(source))
           .forEach(strings -> code.append(strings).append('\n'));
     }
-    assertThat(Manual.firstColumn("how-to/troubleshooting.md", "the message says"))
+    List<String> quoted = Manual.firstColumn("how-to/troubleshooting.md", "the message says");
+    quoted.addAll(Manual.firstColumn("reference/recovery.md", "the message says"));
+    assertThat(quoted)
         .hasSizeGreaterThan(40)
         .filteredOn(message -> !pattern(message).matcher(code).find())
         .isEmpty();

@@ -99,7 +99,7 @@ public record JobNoise(JobSpec job) {
   public Optional<String> trust() {
     if (Exchanges.shareNoise(job) && !Exchanges.shareNoiseSafely(job)) {
       return Optional.of(
-          "Only epsilon %s is promised, because shared noise is not safe without local.head-version: 2. Sites of 0.3.0 shared it all the same, and later ones add their whole noise: see docs/how-to/upgrading.md."
+          "Only epsilon %s is promised, because shared noise is not safe without local.head-version: 2. Sites of 0.3.0 shared it all the same, and later ones add their whole noise: see docs/upgrading.md."
               .formatted(epsilonWithoutTrust()));
     }
     return sharers() == 1

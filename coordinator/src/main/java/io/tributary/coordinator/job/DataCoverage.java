@@ -166,7 +166,7 @@ public final class DataCoverage {
       return Optional.empty();
     }
     return Optional.of(
-        "The rounds are long, because the largest site did not tell its size before the start, or a site's policy allows no more rounds. See Large sites in docs/how-to/fine-tuning.md.");
+        "The rounds are long, because the largest site did not tell its size before the start, or a site's policy allows no more rounds. See Large sites in docs/reference/pretrained.md.");
   }
 
   private String encoded() {

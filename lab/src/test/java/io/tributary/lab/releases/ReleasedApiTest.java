@@ -49,7 +49,7 @@ class ReleasedApiTest {
   @ParameterizedTest
   @MethodSource(RELEASES)
   void theUpgradeGuideNamesEveryException(JavaBaseline release) throws IOException {
-    String guide = Files.readString(Path.of("../docs/reference/upgrading-java.md"));
+    String guide = Files.readString(Path.of("../docs/upgrading.md"));
     assertThat(release.exceptions())
         .filteredOn(line -> !guide.contains("`" + line.replaceFirst("[( ].*", "") + "("))
         .isEmpty();
