@@ -66,28 +66,6 @@ sections:
           - {claim: "… beside the plain base in ONNX Runtime", value: plainOnnxRuntime.textsPerSecond / ours.textsPerSecond,
              ours: "{1000 / ours.textsPerSecond} ms a text", beside: "{1000 / plainOnnxRuntime.textsPerSecond} ms"}
 
-      - name: full
-        seconds: 200
-        command: ./tributary bench finetune --workloads full --threads 2 --float32-only --turns <10|1 --eager-only> --output json
-        claims:
-          - {claim: "Full fine-tuning, MiniLM", value: full.float32.2.timeRatio,
-             ours: "{1000 / full.float32.2.ours.tokensPerSecond} ms a token, loss {full.float32.2.ours.loss}", beside: "{1000 / full.float32.2.peer.tokensPerSecond} ms, loss {full.float32.2.peer.loss} ({full.float32.2.peer.name})"}
-          - {claim: "… peak memory", value: full.float32.2.ours.peakBytes / full.float32.2.peer.peakBytes,
-             ours: "{full.float32.2.ours.peakBytes / 1e6} MB", beside: "{full.float32.2.peer.peakBytes / 1e6} MB"}
-
-      - name: federation
-        seconds: 300
-        command: ./tributary bench federation --rounds <3|1> --output json
-        claims:
-          - {claim: "A classifier's default job, MiniLM, two sites", value: ours.seconds / peer.seconds,
-             ours: "{ours.seconds} s, test accuracy {ours.accuracy}", beside: "{peer.seconds} s, test accuracy {peer.accuracy} ({peer.name} with PEFT)"}
-          - {claim: "… in float32", value: float32.seconds / peer.seconds,
-             ours: "{float32.seconds} s, test accuracy {float32.accuracy}", beside: "{peer.seconds} s, test accuracy {peer.accuracy}"}
-          - {claim: "… memory of all processes", value: ours.peakBytes / peer.peakBytes,
-             ours: "{ours.peakBytes / 1e6} MB", beside: "{peer.peakBytes / 1e6} MB"}
-          - {claim: "… bytes that the sites send; in brackets what they receive, which for us includes the base model", value: ours.upBytes / peer.upBytes,
-             ours: "{ours.upBytes / 1e6} MB ({ours.downBytes / 1e6})", beside: "{peer.upBytes / 1e6} MB ({peer.downBytes / 1e6})"}
-
       - name: answers
         seconds: 1900
         command: >-
@@ -105,7 +83,7 @@ sections:
       **The peer computes in float32.** Our LoRA rows have the default precision, [int8](design/engines.md#int8), and a row in float32 compares equal arithmetic.
       [The quality of the models](reference/fine-tuning-quality.md) has its own page. GPUs and bfloat16 are not measured.
 
-      The ratios depend on the processor. This one has no VNNI, so int8 gains less here than on others.
+      The ratios depend on the processor. This one has no instructions for int8 dot products (VNNI), so int8 gains less here than on others.
 
       ## Method
 
@@ -129,13 +107,55 @@ sections:
         Opacus computes a batch of 64 in four parts of similar length. Generation is a prompt and 32 greedy tokens; the peer has no adapter to compute.
       - **Memory** is the peak of resident memory. A spread is the smallest and the largest value, with the number of values.
       - **Prediction** classifies Shakespeare's short speeches in float32, with tokenizing, by turns after one turn of warm-up. We call the Java API, and compute the adapters apart from the base.
-        The peers run [our export](how-to/predicting.md#in-onnx-runtime) in sorted batches of 32. It has the adapters merged, but **a seventh block for [the pooling](reference/pretrained.md#pooling)**, where the base has six. So they also run the plain base, which has neither that block nor our answers. ONNX Runtime has its default optimizations, and no quantization.
-      - **The classifier's job** learns which of three plays a speech is from. Each site has a third of the speeches, and the last third is the test set.
-        It counts from the start of the server to the end of the last process, with one thread a site and validation after each round. Ours solves its head, has mutual TLS, writes its ledger, and sends the base model.
-        Flower trains its head with the adapters, for as many epochs, at our first learning rate. It has no TLS, finds the base model on disk, and keeps it loaded between rounds (`start_client`). It is not compiled, since compiling would count here.
-        It has our first weights and validation sets, but draws its own batches. It does not tie its copies of A, so its updates are larger, but our sites also send the head's sums.
-      - **The language model's job** has the README's two lines, on [the task `commands`](reference/fine-tuning-quality.md#method) (`--prompts DIR`). It is timed like the classifier's, so its three sites share two cores. Flower takes the same [balanced rounds](design/balanced-rounds.md), and keeps its last model. A right answer equals the test set's exactly. The quality page's share is from a simulation, and 180 answers leave each share uncertain by about 0.04.
+        The peers run [our export](reference/export.md#a-text-classifier-in-onnx-runtime) in sorted batches of 32. It has the adapters merged, but **a seventh block for [the pooling](reference/pretrained.md#pooling)**, where the base has six. So they also run the plain base, which has neither that block nor our answers. ONNX Runtime has its default optimizations, and no quantization.
+      - **The language model's job** has the README's two lines, on [the task `commands`](reference/fine-tuning-quality.md#method) (`--prompts DIR`). It is timed like [the other whole jobs](#whole-jobs-beside-flower), so its three sites share two cores. Flower takes the same [balanced rounds](design/balanced-rounds.md), and keeps its last model. A right answer equals the test set's exactly. The quality page's share is from a simulation, and 180 answers leave each share uncertain by about 0.04.
       - **Answering** is greedy, up to 200 tokens, and timed after a turn of 16 prompts. Transformers gets the merged export, and takes sorted batches of 50 in float32. `bench predict` also compares with a `llama-server` on the `PATH`, but only if it is built for the processor, as `cmake` does by default in llama.cpp's sources. conda-forge's build is not, and this page has no figure for it.
+
+  - title: Full fine-tuning
+    runs:
+      - name: full
+        seconds: 200
+        command: ./tributary bench finetune --workloads full --threads 2 --float32-only --turns <10|1 --eager-only> --output json
+        claims:
+          - {claim: "Full fine-tuning, MiniLM", value: full.float32.2.timeRatio,
+             ours: "{1000 / full.float32.2.ours.tokensPerSecond} ms a token, loss {full.float32.2.ours.loss}", beside: "{1000 / full.float32.2.peer.tokensPerSecond} ms, loss {full.float32.2.peer.loss} ({full.float32.2.peer.name})"}
+          - {claim: "… peak memory", value: full.float32.2.ours.peakBytes / full.float32.2.peer.peakBytes,
+             ours: "{full.float32.2.ours.peakBytes / 1e6} MB", beside: "{full.float32.2.peer.peakBytes / 1e6} MB"}
+    notes: |
+      A step is timed like [those of LoRA](#method). Both sides compute in float32.
+
+  - title: Whole jobs beside Flower
+    runs:
+      - name: federation
+        seconds: 300
+        command: ./tributary bench federation --rounds <3|1> --output json
+        claims:
+          - {claim: "A classifier's default job, MiniLM, two sites", value: ours.seconds / peer.seconds,
+             ours: "{ours.seconds} s, test accuracy {ours.accuracy}", beside: "{peer.seconds} s, test accuracy {peer.accuracy} ({peer.name} with PEFT)"}
+          - {claim: "… in float32", value: float32.seconds / peer.seconds,
+             ours: "{float32.seconds} s, test accuracy {float32.accuracy}", beside: "{peer.seconds} s, test accuracy {peer.accuracy}"}
+          - {claim: "… memory of all processes", value: ours.peakBytes / peer.peakBytes,
+             ours: "{ours.peakBytes / 1e6} MB", beside: "{peer.peakBytes / 1e6} MB"}
+          - {claim: "… bytes that the sites send; in brackets what they receive, which for us includes the base model", value: ours.upBytes / peer.upBytes,
+             ours: "{ours.upBytes / 1e6} MB ({ours.downBytes / 1e6})", beside: "{peer.upBytes / 1e6} MB ({peer.downBytes / 1e6})"}
+
+      - name: tools
+        seconds: 2400
+        command: ./tributary bench federation --sites "$(ls "$CONVERSATIONS"/sites/*.jsonl | paste -sd,)" --test "$CONVERSATIONS/test.jsonl" <|--rounds 1> --output json
+        claims:
+          - {claim: "The default job on conversations that call tools, SmolLM2-135M-Instruct, three sites", value: ours.seconds / peer.seconds,
+             ours: "{ours.seconds} s, right calls {ours.accuracy}", beside: "{peer.seconds} s, right calls {peer.accuracy} ({peer.name} with PEFT)"}
+          - {claim: "… memory of all processes", value: ours.peakBytes / peer.peakBytes,
+             ours: "{ours.peakBytes / 1e6} MB", beside: "{peer.peakBytes / 1e6} MB"}
+    notes: |
+      A job counts from the start of the server to the end of the last process, with one thread a site and validation after each round. Ours has mutual TLS, writes its ledger, and sends the base model.
+      Flower has no TLS, finds the base model on disk, and keeps it loaded between rounds (`start_client`). It computes in float32, and is not compiled, since compiling would count here.
+      This processor has no instructions for int8 dot products (VNNI) or for bfloat16, so our default precision gains less than on newer ones.
+
+      - **The classifier's job** learns which of three plays a speech is from. Each site has a third of the speeches, and the last third is the test set.
+        We fit the head from sums. Flower trains its head with the adapters, for as many epochs, at our first learning rate.
+        It has our first weights and validation sets, but draws its own batches. It does not tie its copies of A, so its updates are larger, but our sites also send the head's sums.
+      - **The job on conversations** has the README's two lines. Its sites have 120, 50 and 20 dialogues of up to about 1,000 tokens (`--conversations DIR`). Flower takes the same [balanced rounds](design/balanced-rounds.md). A right call has the name and the arguments of the test set's. Its 90 dialogues leave each share uncertain by about 0.05.
 
   - title: Small models without a pretrained base
     runs:

@@ -84,6 +84,12 @@ final class BenchAllCommand extends Verb {
       description = "sites/*.jsonl and test.jsonl, whose rows have a prompt and a completion.")
   private Path prompts;
 
+  @Option(
+      names = "--conversations",
+      paramLabel = "DIR",
+      description = "sites/*.jsonl and test.jsonl, whose rows are conversations that call tools.")
+  private Path conversations;
+
   @Option(names = "--checkout", hidden = true) // for tests
   private Path checkout = Path.of(System.getProperty("tributary.lab", "lab"), "..");
 
@@ -176,10 +182,10 @@ final class BenchAllCommand extends Verb {
         variables.put("IMAGES", images.toAbsolutePath().toString());
       }
       if (run.command().contains("$PROMPTS")) {
-        Usage.require(
-            prompts != null && Files.isDirectory(prompts),
-            "it needs --prompts DIR with sites/*.jsonl and test.jsonl");
-        variables.put("PROMPTS", prompts.toAbsolutePath().toString());
+        variables.put("PROMPTS", federation("prompts", prompts));
+      }
+      if (run.command().contains("$CONVERSATIONS")) {
+        variables.put("CONVERSATIONS", federation("conversations", conversations));
       }
       Process process = builder.start();
       scratch.endFirst(
@@ -209,6 +215,13 @@ final class BenchAllCommand extends Verb {
     } catch (JsonProcessingException e) {
       throw UserErrorException.failed("the command printed broken JSON", e);
     }
+  }
+
+  private static String federation(String name, Path directory) {
+    Usage.require(
+        directory != null && Files.isDirectory(directory),
+        "it needs --" + name + " DIR with sites/*.jsonl and test.jsonl");
+    return directory.toAbsolutePath().toString();
   }
 
   /** A directory with just these files: a simulation takes every file for a site. */
