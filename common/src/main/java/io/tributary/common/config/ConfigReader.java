@@ -174,8 +174,7 @@ public final class ConfigReader {
       }
       // Before the values are looked at: a mistyped key would otherwise be reported as a missing
       // one.
-      KeyAdvice advice = new KeyAdvice(wanted, record -> keysOf(mapper, record));
-      refuseUnknownKeys(mapper, tree, wanted, "", faults, advice);
+      refuseUnknownKeys(mapper, tree, wanted, "", faults, new KeyAdvice(mapper, wanted));
       ReadAs readAs = type.getAnnotation(ReadAs.class);
       if (readAs == null) {
         return mapper.readValue(bytes, type);
@@ -246,7 +245,12 @@ public final class ConfigReader {
   }
 
   private static void refuseUnknownKeys(
-      ObjectMapper mapper, JsonNode node, JavaType type, String parent, ConfigFaults faults, KeyAdvice advice) {
+      ObjectMapper mapper,
+      JsonNode node,
+      JavaType type,
+      String parent,
+      ConfigFaults faults,
+      KeyAdvice advice) {
     if (node != null && node.isArray() && type.isCollectionLikeType()) {
       for (int i = 0; i < node.size(); i++) {
         String item = parent + "[" + i + "]";
@@ -256,7 +260,12 @@ public final class ConfigReader {
     if (node != null && type.isMapLikeType()) {
       for (Map.Entry<String, JsonNode> entry : node.properties()) {
         refuseUnknownKeys(
-            mapper, entry.getValue(), type.getContentType(), parent + "." + entry.getKey(), faults, advice);
+            mapper,
+            entry.getValue(),
+            type.getContentType(),
+            parent + "." + entry.getKey(),
+            faults,
+            advice);
       }
     }
     if (node == null || !node.isObject() || !type.isRecordType()) {
@@ -283,7 +292,8 @@ public final class ConfigReader {
                 .map(telltale -> "this looks like " + TELLTALES.get(telltale) + " file; ")
                 .orElse("");
         throw faults.ofKey(
-            key, "unknown key " + key + ": " + kind + advice.of(entry.getKey(), group, known.keySet()));
+            key,
+            "unknown key " + key + ": " + kind + advice.of(entry.getKey(), group, known.keySet()));
       }
       refuseUnknownKeys(mapper, entry.getValue(), valueType, key, faults, advice);
     }

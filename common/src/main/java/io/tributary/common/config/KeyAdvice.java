@@ -1,10 +1,10 @@
 package io.tributary.common.config;
 
 import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tributary.common.config.internal.ForeignKeys;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -13,9 +13,8 @@ import java.util.stream.Stream;
  * Says what to write in place of an unknown key.
  *
  * @param file the record of the whole file
- * @param keysOf gives the keys of a record
  */
-record KeyAdvice(JavaType file, Function<JavaType, Map<String, JavaType>> keysOf) {
+record KeyAdvice(ObjectMapper mapper, JavaType file) {
   private static final int MAX_DEPTH = 4;
 
   /** A name that more groups have, such as {@code kind}, does not tell which was meant. */
@@ -35,7 +34,7 @@ record KeyAdvice(JavaType file, Function<JavaType, Map<String, JavaType>> keysOf
     } else if (key.matches("[0-9]+")) { // learning-rate: 0,01
       return "a number has a full stop, not a comma";
     }
-    boolean inAJob = keysOf.apply(file).containsKey("rounds");
+    boolean inAJob = ConfigReader.keysOf(mapper, file).containsKey("rounds");
     Collection<String> neighbours =
         group.equals("model.") ? Stream.concat(known.stream(), Stream.of("from")).toList() : known;
     Function<String, String> suggestion = name -> "did you mean " + group + name + "?";
@@ -75,7 +74,7 @@ record KeyAdvice(JavaType file, Function<JavaType, Map<String, JavaType>> keysOf
     if (depth == 0 || !type.isRecordType()) {
       return Stream.empty();
     }
-    return keysOf.apply(type).entrySet().stream()
+    return ConfigReader.keysOf(mapper, type).entrySet().stream()
         .flatMap(
             each ->
                 ForeignKeys.sameName(each.getKey(), key)
