@@ -1,8 +1,12 @@
-"""Draws this folder's pictures: a disc with noise, clear or with a bright spot. No patient is in them."""
+"""Draws images of a disc with noise, clear or with a bright spot. No patient is in them.
+
+Usage: draw.py [DIRECTORY]. A directory gets the sites of the tutorial. Without one, this folder's few images are drawn anew.
+"""
 
 import math
 import random
 import struct
+import sys
 import zlib
 from pathlib import Path
 
@@ -23,9 +27,12 @@ def draw(file, spot, bits):
 
 
 random.seed(1)
-here = Path(__file__).parent
+if len(sys.argv) > 1:
+    here, folders = Path(sys.argv[1]), [("sites/north", 8, 120), ("sites/south", 16, 80), ("test", 8, 20)]
+else:
+    here, folders = Path(__file__).parent, [("north", 8, 15), ("south", 16, 15)]
 for spot, label in enumerate(["clear", "spot"]):
     draw(here / f"new/{label}.png", spot, 8)
-    for site, bits in ("north", 8), ("south", 16):
-        for number in range(15):
-            draw(here / f"{site}/{label}/{number:02}.png", spot, bits)
+    for folder, bits, count in folders:
+        for number in range(count):
+            draw(here / f"{folder}/{label}/{number:02}.png", spot, bits)
