@@ -33,7 +33,7 @@ def run(name: str, commands: str) -> Path:
 
 
 def screenshot(report: Path, name: str, parts: list[str], height: int) -> None:
-    """Shows those parts of a report whose headings begin with one of these words."""
+    """Shows those parts of a report whose headings begin with one of these words. The empty word keeps all."""
     script = f"""<script>for (const part of document.querySelectorAll('section')) {{
         const heading = part.querySelector('h1, h2')?.textContent ?? '';
         if (!{parts!r}.some(start => heading.startsWith(start))) part.remove(); }}</script>"""
@@ -63,8 +63,8 @@ def page() -> None:
 
 MAKERS: dict[str, Callable[[], None]] = {
     "demo": demo,
-    "fine-tune-a-model": partial(tutorial, "fine-tune-a-model", "clinic/run/report.html", ["Validation loss"], 525),
-    "classify-images": partial(tutorial, "classify-images", "scans/run/report.html", ["sites", "Scores by class"], 500),
+    "fine-tune-a-model": partial(tutorial, "fine-tune-a-model", "clinic/run/report.html", [""], 757),
+    "classify-images": partial(tutorial, "classify-images", "scans/run/report.html", [""], 800),
     "hospitals": partial(tutorial, "hospitals", "hospitals/odds.html", ["Forest"], 300),
     "simulate-an-experiment": partial(tutorial, "simulate-an-experiment", "experiment/study/report.html", ["loss", "accuracy"], 430),
     "page": page,

@@ -1,8 +1,12 @@
 package io.tributary.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.tributary.common.store.Json;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -30,12 +34,58 @@ class ReadmeIT {
   }
 
   @Test
-  void theJobGivesThePrintedAnswerAtTheCommandLineAndInJava() throws Exception {
+  void theJobGivesThePrintedAnswersAtTheCommandLineInPythonAndInJava() throws Exception {
+    assumeTrue(
+        System.getenv("TRIBUTARY_TEST_TRANSFORMERS") != null,
+        "TRIBUTARY_TEST_TRANSFORMERS names no Python with OpenAI's client");
     Files.writeString(directory.resolve("job.yaml"), blocks("yaml").get(0));
-    String answer = blocks("text").get(0).strip();
+    List<String> answers = blocks("text").get(0).lines().filter(line -> !line.isEmpty()).toList();
 
-    assertThat(run(blocks("sh").get(0))).contains(answer).doesNotContain("WARN", "warning:");
+    assertThat(run(blocks("sh").get(0)))
+        .containsSubsequence(answers)
+        .doesNotContain("WARN", "warning:");
+    assertThat(directory.resolve("run/report.html")).isNotEmptyFile();
+    assertThat(askTheServerFromPython()).contains(answers.get(1));
+    assertThat(askFromJava()).contains(answers.get(1));
+  }
 
+  @Test
+  void thePrivateJobIsRightFarMoreOftenThanAGuess() throws Exception {
+    assertThat(blocks("sh")).as("the commands that these tests run").hasSize(3);
+    String command = blocks("sh").get(2).strip();
+
+    assertThat(run(command)).contains("private: epsilon 3.0");
+    run(command + " --output json > result.json");
+
+    JsonNode result = Json.MAPPER.readTree(directory.resolve("result.json").toFile());
+    assertThat(result.at("/testMetrics/accuracy").asDouble()).isGreaterThan(0.7);
+  }
+
+  private String askTheServerFromPython() throws IOException, InterruptedException {
+    Process server =
+        new ProcessBuilder("sh", "-c", "exec " + blocks("sh").get(1).strip() + " --port 0")
+            .directory(directory.toFile())
+            .redirectErrorStream(true)
+            .start();
+    try {
+      String url =
+          server
+              .inputReader(StandardCharsets.UTF_8)
+              .lines()
+              .filter(line -> line.endsWith("/v1"))
+              .findFirst()
+              .orElseThrow()
+              .replaceFirst(".* ", "");
+      Files.writeString(
+          directory.resolve("ask.py"),
+          blocks("python").get(0).replace("http://127.0.0.1:8000/v1", url));
+      return run("\"$TRIBUTARY_TEST_TRANSFORMERS\" ask.py");
+    } finally {
+      server.destroyForcibly().waitFor();
+    }
+  }
+
+  private String askFromJava() throws IOException, InterruptedException {
     Files.writeString(
         directory.resolve("Service.java"),
         """
@@ -45,26 +95,8 @@ class ReadmeIT {
         """
             .formatted(blocks("java").get(0)));
     String java = Path.of(System.getProperty("java.home"), "bin/java").toString();
-    assertThat(
-            run(
-                "'%s' -cp '%2$s/lib/*:%2$s/lib/engine/*' Service.java"
-                    .formatted(java, DISTRIBUTION)))
-        .contains(answer);
-  }
-
-  /** In one short round, because so few conversations teach a private model nothing. */
-  @Test
-  void pythonRunsTheJobWithTheLineForPrivacy() throws Exception {
-    Files.writeString(
-        directory.resolve("job.yaml"),
-        String.join("", blocks("yaml")) + "rounds: 1\nlocal: {steps: 1, batch-size: 2}\n");
-    Files.writeString(directory.resolve("train.py"), blocks("python").get(0));
-
-    String said =
-        run(
-            "PYTHONPATH=examples/python \"${TRIBUTARY_TEST_PYTHON:-/usr/bin/python3}\" -B train.py");
-
-    assertThat(said).as("the loss before and after").containsPattern("(?m)^\\[[\\d.]+, [\\d.]+]$");
+    return run(
+        "'%s' -cp '%2$s/lib/*:%2$s/lib/engine/*' Service.java".formatted(java, DISTRIBUTION));
   }
 
   private String run(String commands) throws IOException, InterruptedException {

@@ -24,8 +24,8 @@ class ReadmeTest {
         "named entities, 5; " + QUALITY + "; `entities`",
         "commands answered; " + QUALITY + "; (federated, in|largest site alone|pooled PEFT)",
         "hospital readmissions; " + QUALITY + "; `readmission`",
-        "A language model's whole job; benchmarks.md; A language model's default job",
-        "a small classifier's whole job; benchmarks.md; A classifier's default job"
+        "on conversations with tools takes; benchmarks.md; The default job on conversations",
+        "A small classifier's whole job; benchmarks.md; A classifier's default job"
       })
   void eachFigureIsTheRoundedOneOfItsRow(String phrase, String page, String row)
       throws IOException {
@@ -52,24 +52,21 @@ class ReadmeTest {
     List<String> sizes = Manual.matches("(\\d+,000|\\d,\\d00) records", readme());
     assertThat(sizes).hasSize(2);
     // The largest alone, the second largest alone, together, and with shared noise.
-    List<BigDecimal> few = numbers(Manual.matches("\\| " + sizes.get(0) + " \\|(.*)", page).get(0));
     List<BigDecimal> many =
-        numbers(Manual.matches("\\| " + sizes.get(1) + " \\|(.*)", page).get(0));
-    assertThat(few.get(2)).isGreaterThan(few.get(1));
+        numbers(Manual.matches("\\| " + sizes.get(0) + " \\|(.*)", page).get(0));
+    List<BigDecimal> few = numbers(Manual.matches("\\| " + sizes.get(1) + " \\|(.*)", page).get(0));
     assertThat(many.get(3)).isGreaterThan(many.get(0));
+    assertThat(few.get(2)).isLessThan(few.get(0));
   }
 
   @Test
-  void theFirstJobHasTheCommandsAndTheAnswerOfTheTutorial() throws IOException {
+  void theFirstJobAndThePrivateLineAreThoseOfTheExamples() throws IOException {
     String tutorial = Files.readString(Manual.DOCS.resolve("tutorials/fine-tune-a-model.md"));
-    List<String> lines =
-        Manual.matches("(?s)```(?:sh|text)\n(.*?)```", readme()).stream()
-            .flatMap(String::lines)
-            .map(line -> line.replace("./tributary", "tributary"))
-            .map(line -> line.replace("examples/assistant/", ""))
-            .toList();
-    assertThat(lines).hasSize(3);
-    assertThat(tutorial).contains(lines);
+    assertThat(Manual.matches("(?s)```text\n(.*?)```", readme()).get(0))
+        .contains(Manual.matches("(?s)```text\n(Park.*?)```", tutorial).get(0).lines().toList());
+    assertThat(Manual.ROOT.resolve("examples/patients/private.yaml"))
+        .content()
+        .contains(Manual.matches("`(privacy: .*?)`", readme()).get(0));
   }
 
   private static String readme() throws IOException {
@@ -78,6 +75,9 @@ class ReadmeTest {
 
   /** A single digit counts sites or classes, and is no figure. */
   private static List<BigDecimal> numbers(String text) {
-    return Manual.matches("(\\d+\\.\\d+|\\d\\d+)", text).stream().map(BigDecimal::new).toList();
+    return Manual.matches("(\\d+\\.\\d+|\\d\\d+)", text.replaceAll("(?<=\\d),(?=\\d{3})", ""))
+        .stream()
+        .map(BigDecimal::new)
+        .toList();
   }
 }
