@@ -22,6 +22,7 @@ class ImageTutorialIT {
     String said = new Tutorial("classify-images").with("TRIBUTARY_JAVA_OPTS", "").run(directory);
     assertThat(said)
         .contains("new/clear.png,1,clear,", "new/spot.png,1,spot,", "private: epsilon 3.0")
+        .containsPattern("test: loss .* of 40: better than the majority")
         .doesNotContain("only the training set has");
     assertThat(directory.resolve("scans/model/preprocessor_config.json")).exists();
   }

@@ -38,7 +38,9 @@ class OnnxGuideTest {
     String guide = Files.readString(Path.of("../docs/reference/export.md"));
     here.write(
         "guide.py",
-        guide.substring(guide.indexOf("### A text classifier")).split("```python", -1)[1].split("```", -1)[0]
+        guide.substring(guide.indexOf("### A text classifier"))
+                .split("```python", -1)[1]
+                .split("```", -1)[0]
             + "open('found.json', 'w').write(str([torch.tensor(logits(text)).softmax(0).tolist() for text in %s]))"
                 .formatted(Json.of(texts)));
     Process process =

@@ -99,7 +99,8 @@ class OverviewIT {
 
   private void missASite(Browser browser, Path home) throws Exception {
     String job =
-        Files.readString(EXAMPLE.resolve("job.yaml")).replace("rate: 0.05", "rate: 0.01")
+        Files.readString(EXAMPLE.resolve("job.yaml"))
+                .replace("rate: 0.05, final-learning-rate: 0.005", "rate: 0.001")
             + "dataset: visits\n";
     AdminClient admin = new AdminClient(home);
     admin.submit(

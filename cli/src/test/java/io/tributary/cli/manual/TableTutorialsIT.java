@@ -60,15 +60,15 @@ class TableTutorialsIT {
 
   @Test
   @Tag("heavy")
-  void theExperimentComparesFourSettingsOverTwoSeeds() throws Exception {
+  void theExperimentComparesFourSettingsOverFiveSeeds() throws Exception {
     assertThat(new Tutorial("simulate-an-experiment").run(directory))
-        .contains("completed after 5 rounds", "partition=dirichlet:0.3 aggregation.rule=median");
+        .contains("completed after 15 rounds", "partition=dirichlet:0.3 aggregation.rule=median");
     Path experiment = directory.resolve("experiment");
     assertThat(experiment.resolve("first/report.html")).isNotEmptyFile();
     assertThat(experiment.resolve("study/best/job.yaml"))
         .content()
-        .contains("rounds: 5\n", "cohort: 6\n");
-    assertThat(Files.readAllLines(experiment.resolve("study/report-runs.csv"))).hasSize(1 + 8);
+        .contains("rounds: 15\n", "cohort: 6\n");
+    assertThat(Files.readAllLines(experiment.resolve("study/report-runs.csv"))).hasSize(1 + 20);
   }
 
   @Test
