@@ -33,6 +33,8 @@ record KeyAdvice(ObjectMapper mapper, JavaType file) {
       return "here it must be resolved already; give the job's file to `tributary job submit`, `coordinator start` or `simulate`, or in Java to JobFiles.read";
     } else if (key.matches("[0-9]+")) { // learning-rate: 0,01
       return "a number has a full stop, not a comma";
+    } else if (key.contains(".") && key.matches("[a-z][\\w.-]{1,100}")) {
+      return "a dot stands for a group, so the key is " + ForeignKeys.place(key);
     }
     boolean inAJob = ConfigReader.keysOf(mapper, file).containsKey("rounds");
     Collection<String> neighbours =
@@ -45,7 +47,7 @@ record KeyAdvice(ObjectMapper mapper, JavaType file) {
         .or(() -> inAJob ? foreign(key, group, known) : Optional.empty())
         .or(() -> misplaced(key))
         .or(() -> ClosestName.of(key, neighbours).map(suggestion))
-        .orElseGet(() -> "known keys here are " + String.join(", ", known));
+        .orElseGet(() -> "known keys here are " + String.join(", ", neighbours));
   }
 
   private static Optional<String> foreign(String key, String group, Collection<String> known) {

@@ -98,6 +98,9 @@ class JobSpecTest {
           epochs: 1               | num-rounds: 1            | unknown key local.num-rounds: the key is rounds, at the top level
           seed: 7                 | server: {lr: 1}          | unknown key server.lr: did you mean server.learning-rate?
           seed: 7                 | held_out_share: 0.2      | unknown key held_out_share: did you mean data.held-out-share, written as data: {held-out-share: ...}?
+          seed: 7                 | local.steps: 3           | unknown key local.steps: a dot stands for a group, so the key is written as local: {steps: ...}
+          seed: 7                 | training: {lr: 1}        | unknown key training: the key is local, at the top level
+          preset: shakespeare-tiny | name: gpt2              | width, from
           seed: 7                 | zebra: 7                 | unknown key zebra: known keys here are aggregation, algorithm, analysis, data
           """)
   void refusesWithKeyValueBoundAndAdvice(String good, String bad, String message) {

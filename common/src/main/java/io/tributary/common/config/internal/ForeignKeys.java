@@ -2,6 +2,7 @@ package io.tributary.common.config.internal;
 
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -35,9 +36,10 @@ public final class ForeignKeys {
           new Key("model.tuning.alpha", "", "lora_alpha"),
           new Key(
               "model.tuning.targets",
-              "It lists attention.input, attention.output, feedforward.input or feedforward.output",
+              "By default it has all linear layers. Query, key and value are attention.input, and the others attention.output, feedforward.input and feedforward.output",
               "target_modules"),
           new Key("model.tuning.quantization", "Its value is nf4", "load_in_4bit"),
+          new Key("local", "", "training", "training_args"),
           new Key("local.learning-rate", "", "lr"),
           new Key("local.learning-rate-schedule", "", "lr_scheduler_type"),
           new Key(
@@ -70,19 +72,30 @@ public final class ForeignKeys {
           new Key("round.deadline-millis", "It counts milliseconds", "timeout", "round_timeout"),
           new Key(
               "aggregation.rule",
-              "Other strategies are set by server.optimizer or algorithm.name",
+              "FedAvg is the default, and named weighted-mean. Other strategies are set by server.optimizer or algorithm.name",
               "strategy"),
           new Key("server.learning-rate", "", "server_learning_rate", "eta"));
 
-  private static final List<String> WITHOUT_A_KEY =
-      List.of("lora_dropout", "warmup_steps", "warmup_ratio");
+  /** The names that a job does without, each with the reason. */
+  private static final Map<List<String>, String> WITHOUT_A_KEY =
+      Map.of(
+          List.of("lora_dropout", "warmup_steps", "warmup_ratio"),
+          "fine-tuning here has no dropout and no warm-up",
+          List.of("bf16", "fp16"),
+          "each site chooses its precision",
+          List.of("task_type"),
+          "the task follows from the model and the classes",
+          List.of("fraction_evaluate"),
+          "every site evaluates");
 
   private ForeignKeys() {}
 
   /** Says what to write in a job in place of this name, if the name is known. */
   public static Optional<String> advice(String name) {
-    if (WITHOUT_A_KEY.stream().anyMatch(each -> sameName(each, name))) {
-      return Optional.of("leave it out, because fine-tuning here has no dropout and no warm-up");
+    for (Map.Entry<List<String>, String> each : WITHOUT_A_KEY.entrySet()) {
+      if (each.getKey().stream().anyMatch(theirs -> sameName(theirs, name))) {
+        return Optional.of("leave it out, because " + each.getValue());
+      }
     }
     return key(name)
         .map(
