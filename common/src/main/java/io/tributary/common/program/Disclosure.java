@@ -43,13 +43,13 @@ public enum Disclosure {
   ROUGH_SIZE(
       "Before fine-tuning, a site that gives statistics and has over 8,192 examples tells their number, rounded up to a power of two."),
   PROSE(
-      "Before a language model's job, a site that gives statistics tells whether its texts are free text."),
+      "Before a language model's job, a site that gives statistics tells whether its texts are prose."),
   RECORD_COUNT("Asked about a private job, a site tells its exact number of records."),
   LABELS(
       "The names of a site's labels that a job lacks leave if its steward sends them. With policy.send-labels, those of enough records leave by themselves, but never for a private job or under a privacy budget."),
   NAMES("With policy.list-names, a site lists the names of its data sets and columns."),
   PROGRESS(
-      "While it works, a site reports its progress in records or steps. It also sends its release, its state directory's random id, and under secure aggregation its public key and its part in opening each sum."),
+      "While it works, a site reports its progress in records or steps. It also sends its release, its home's random id, and under secure aggregation its public key and its part in opening each sum."),
   REMARKS("A site reports its steward's decisions with their reasons."),
   LIMITS(
       "So that a job can be planned while a site is away, it tells its limits of rounds and bytes, the digests that it has pinned or approved, and whether it gives exact sums of a table."),
