@@ -55,7 +55,7 @@ class ReadmeIT {
     String command = blocks("sh").get(2).strip();
 
     assertThat(run(command)).contains("private: epsilon 3.0");
-    run(command + " --output json > result.json");
+    run(command + " --output json | tail -n 1 > result.json");
 
     JsonNode result = Json.MAPPER.readTree(directory.resolve("result.json").toFile());
     assertThat(result.at("/testMetrics/accuracy").asDouble()).isGreaterThan(0.7);
