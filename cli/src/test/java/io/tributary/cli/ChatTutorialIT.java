@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The commands of the tutorial, on the real model and in fewer rounds. */
+/** The commands of the tutorial, on the real model. */
 @Tag("slow")
 @Timeout(1200)
 class ChatTutorialIT {
@@ -26,9 +26,6 @@ class ChatTutorialIT {
 
     String said =
         new Tutorial("fine-tune-a-model")
-            .replacing(
-                "name: clinic",
-                "name: clinic\nrounds: 1\nlocal: {steps: 3, batch-size: 2, learning-rate: 0.004}")
             .with("TRIBUTARY_JAVA_OPTS", "") // a real model is slow without the optimizing compiler
             .with("PATH", System.getenv("PATH") + ":" + llamaCpp)
             .with("LLAMA_ARG_THREADS", "1")
@@ -37,7 +34,8 @@ class ChatTutorialIT {
             .with("LLAMA_ARG_FLASH_ATTN", "off")
             .run(directory);
 
-    assertThat(said).contains("behind the blue door.<|im_end|>]]");
+    assertThat(said)
+        .contains("behind the blue door.<|im_end|>]]", "Willow garage", "I do not know that.");
     assertThat(directory.resolve("clinic/adapter/adapter_model.safetensors")).exists();
     String theirs = Files.readString(directory.resolve("clinic/llama.txt")).strip();
     // On a busy machine llama.cpp may exit before it has printed its last token.
