@@ -21,6 +21,7 @@ from sites import Fate, Federation, Inputs, Site
 VISION = Path(__file__).resolve().parents[3] / "cli/src/test/resources/vision/dinov2"
 WRITER = "name: job\nmodel: {from: HuggingFaceTB/SmolLM2-135M-Instruct}\n"
 CLASSIFIER = "name: job\nmodel: {from: sentence-transformers/all-MiniLM-L6-v2}\ndata: {classes: [bad, good]}\n"
+PRIVATE = "privacy: {protect: record, epsilon: 3, delta: 1.0e-5}\n"
 
 
 def questions(count: int) -> str:
@@ -46,6 +47,8 @@ FEDERATIONS = [
         Site("lost", questions(50), Fate.LOST), Site("late", questions(40), Fate.LATE, "max-rounds: 10")]),
     Federation("language-model: a late site has pinned the job", WRITER, ".jsonl", [
         Site("north", questions(120)), Site("small", questions(20)), Site("late", questions(40), Fate.LATE, "jobs: [PIN]")]),
+    Federation("language-model: a private job's sites limit their rounds", WRITER + PRIVATE, ".jsonl", [
+        Site("north", questions(160), policy="max-rounds: 10"), Site("south", questions(60), policy="max-rounds: 10")]),
     Federation("classifier: a late site has pinned the job", CLASSIFIER, ".csv", [
         Site("north", reviews(200)), Site("south", reviews(80)), Site("small", reviews(24)),
         Site("lost", reviews(50), Fate.LOST), Site("late", reviews(60), Fate.LATE, "jobs: [PIN]")]),
