@@ -44,7 +44,7 @@ from tributary.flower._state import States
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[3]
-GUIDE = re.findall(r"(?s)```\w+\n(.*?)```", (ROOT / "docs/how-to/from-flower.md").read_text("utf-8"))
+GUIDE = re.findall(r"(?s)```(?:python|yaml)\n(.*?)```", (ROOT / "docs/how-to/from-flower.md").read_text("utf-8"))
 CONFIG: dict[str, Any] = {"lr": 0.7, "raw_bytes": b"\0\xff"}
 
 logging.getLogger("flwr").setLevel(logging.ERROR)
