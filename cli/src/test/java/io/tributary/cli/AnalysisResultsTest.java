@@ -192,9 +192,8 @@ class AnalysisResultsTest extends ExampleFederation {
         .contains("east (41), west (41)", "52.86 [51.43, 54.29]");
     String report = Files.readString(directory.resolve("run/report.md"));
     assertThat(report).doesNotContain("adamw");
-    Path printed =
-        Files.writeString(
-            directory.resolve("printed.yaml"), report.substring(report.indexOf("## The job")));
+    String section = report.substring(report.indexOf("## The job")).split("\n## ", 2)[0];
+    Path printed = Files.writeString(directory.resolve("printed.yaml"), section);
     assertThat(JobSpec.read(printed)).isEqualTo(JobSpec.read(job));
   }
 
