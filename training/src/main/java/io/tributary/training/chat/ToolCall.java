@@ -42,7 +42,9 @@ public record ToolCall(String name, String arguments) {
   /** Templates write a name between quotes as it is, so it must need no escape. */
   static String nameOf(JsonNode function, String what) {
     String name = function.path("name").asText("");
-    if (!function.path("name").isTextual() || !name.matches("[^\"\\\\\\p{C}]{1,256}")) {
+    if (!function.path("name").isTextual()
+        || !name.matches("[^\"\\\\]{1,256}")
+        || !OneLine.of(name).equals(name.stripTrailing())) {
       throw new IllegalArgumentException(
           what + " needs a name of 1 to 256 characters, without quotes and backslashes");
     }

@@ -2,6 +2,7 @@ package io.tributary.training.jinja;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;
+import io.tributary.common.config.OneLine;
 import java.math.BigDecimal;
 import java.util.Locale;
 import java.util.function.UnaryOperator;
@@ -15,7 +16,6 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public final class PythonJson {
   private static final Pattern ESCAPE = Pattern.compile("\\\\(?:u\\p{XDigit}{4}|.)");
-  private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{C}\\p{Z}&&[^ ]]");
 
   private PythonJson() {}
 
@@ -73,11 +73,17 @@ public final class PythonJson {
 
   private static String literal(String text) {
     String quote = text.contains("'") && !text.contains("\"") ? "\"" : "'";
-    return quote
-        + UNPRINTABLE
-            .matcher(text.replace("\\", "\\\\").replace(quote, "\\" + quote))
-            .replaceAll(found -> Matcher.quoteReplacement(escaped(found.group().codePointAt(0))))
-        + quote;
+    return text.replace("\\", "\\\\")
+        .replace(quote, "\\" + quote)
+        .codePoints()
+        .mapToObj(each -> isPrintable(each) ? Character.toString(each) : escaped(each))
+        .collect(Collectors.joining("", quote, quote));
+  }
+
+  /** Python escapes what cannot be seen, and every space but the ordinary one. */
+  private static boolean isPrintable(int character) {
+    String text = Character.toString(character);
+    return character == ' ' || (!Character.isSpaceChar(character) && OneLine.of(text).equals(text));
   }
 
   private static String escaped(int character) {

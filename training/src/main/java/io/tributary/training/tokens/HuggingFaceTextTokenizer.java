@@ -21,7 +21,7 @@ public final class HuggingFaceTextTokenizer implements TextTokenizer {
   /** Most characters of one text: the native library keeps about 200 bytes for each token. */
   public static final int MAX_TEXT = 4 << 20;
 
-  private static final Pattern HALF_CHARACTER = Pattern.compile("\\p{Cs}");
+  private static final Pattern HALF_CHARACTER = Pattern.compile("[\\x{D800}-\\x{DFFF}]");
 
   private final NativeTokenizer tokenizer;
   private final TokenizerFile file;
