@@ -44,7 +44,7 @@ public record ToolCall(String name, String arguments) {
     String name = function.path("name").asText("");
     if (!function.path("name").isTextual()
         || !name.matches("[^\"\\\\]{1,256}")
-        || !OneLine.of(name).equals(name.stripTrailing())) {
+        || !OneLine.of(name).equals(name)) {
       throw new IllegalArgumentException(
           what + " needs a name of 1 to 256 characters, without quotes and backslashes");
     }
