@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.tributary</groupId>
     <artifactId>tributary-parent</artifactId>
-    <version>0.5.0</version>
+    <version>0.6.0</version>
   </parent>
   <artifactId>tributary-client</artifactId>
   <name>Tributary client</name>
@@ -26,11 +26,6 @@
     <dependency>
       <groupId>io.tributary</groupId>
       <artifactId>tributary-training</artifactId>
-    </dependency>
-    <dependency>
-      <!-- Programs of release b11c14c get it through this artefact. -->
-      <groupId>io.tributary</groupId>
-      <artifactId>tributary-transformer</artifactId>
     </dependency>
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
@@ -132,12 +127,4 @@
     </dependency>
   </dependencies>
 
-  <build>
-    <plugins>
-      <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>build-helper-maven-plugin</artifactId>
-      </plugin>
-    </plugins>
-  </build>
 </project>

@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.tributary</groupId>
     <artifactId>tributary-parent</artifactId>
-    <version>0.5.0</version>
+    <version>0.6.0</version>
   </parent>
   <artifactId>tributary-common</artifactId>
   <name>Tributary common</name>
@@ -186,10 +186,6 @@
             <ignoredUsedUndeclaredDependency>io.netty:netty-codec-base</ignoredUsedUndeclaredDependency>
           </ignoredUsedUndeclaredDependencies>
         </configuration>
-      </plugin>
-      <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>build-helper-maven-plugin</artifactId>
       </plugin>
       <plugin>
         <groupId>io.github.ascopes</groupId>

@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.tributary</groupId>
     <artifactId>tributary-parent</artifactId>
-    <version>0.5.0</version>
+    <version>0.6.0</version>
   </parent>
   <artifactId>tributary-coordinator</artifactId>
   <name>Tributary coordinator</name>
@@ -102,10 +102,6 @@
             </configuration>
           </execution>
         </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>build-helper-maven-plugin</artifactId>
       </plugin>
     </plugins>
   </build>

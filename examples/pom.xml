@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.tributary</groupId>
     <artifactId>tributary-parent</artifactId>
-    <version>0.5.0</version>
+    <version>0.6.0</version>
   </parent>
   <artifactId>tributary-examples</artifactId>
   <name>Tributary examples</name>
@@ -17,21 +17,6 @@
   </properties>
 
   <dependencies>
-    <dependency>
-      <groupId>io.tributary</groupId>
-      <artifactId>tributary-readers</artifactId>
-    </dependency>
-    <dependency>
-      <!-- For Commons Compress; ND4J asks for it too, but the distribution keeps that apart. -->
-      <groupId>org.apache.commons</groupId>
-      <artifactId>commons-lang3</artifactId>
-      <scope>runtime</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.jsoup</groupId>
-      <artifactId>jsoup</artifactId>
-      <version>1.24.1</version>
-    </dependency>
     <dependency>
       <groupId>io.tributary</groupId>
       <artifactId>tributary-common</artifactId>
@@ -83,6 +68,7 @@
         <!-- The project in java/ stands alone. It is compiled here too, so that the linters see it. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>build-helper-maven-plugin</artifactId>
+        <version>3.6.0</version>
         <executions>
           <execution>
             <id>java-project</id>
@@ -102,7 +88,6 @@
         <artifactId>maven-dependency-plugin</artifactId>
         <configuration>
           <ignoredUnusedDeclaredDependencies combine.children="append">
-            <ignoredUnusedDeclaredDependency>org.apache.commons:commons-lang3</ignoredUnusedDeclaredDependency>
             <!-- Only its resources are read. -->
             <ignoredUnusedDeclaredDependency>org.exist-db:exist-samples</ignoredUnusedDeclaredDependency>
           </ignoredUnusedDeclaredDependencies>

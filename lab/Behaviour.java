@@ -82,9 +82,6 @@ final class Behaviour {
    */
   private void wire() throws Exception {
     Path page = checkout.resolve("docs/design/protocol.md");
-    if (Files.notExists(page)) { // where the releases have it
-      page = checkout.resolve("docs/reference").resolve(page.getFileName());
-    }
     Matcher bytes =
         Pattern.compile("(?m)^((?:[0-9a-f]{2} )+) +\\S").matcher(Files.readString(page));
     StringBuilder hex = new StringBuilder();
@@ -133,14 +130,10 @@ final class Behaviour {
     Method commands = ours("cli.Main").getDeclaredMethod("commandLine", String[].class);
     commands.setAccessible(true);
     help((CommandLine) commands.invoke(null, (Object) new String[0]));
-    try {
-      Method more = ours("lab.LabMain").getDeclaredMethod("commandLine");
-      more.setAccessible(true);
-      for (CommandLine each : ((CommandLine) more.invoke(null)).getSubcommands().values()) {
-        help(each);
-      }
-    } catch (ClassNotFoundException none) {
-      // An older checkout has them all in one place.
+    Method more = ours("lab.LabMain").getDeclaredMethod("commandLine");
+    more.setAccessible(true);
+    for (CommandLine each : ((CommandLine) more.invoke(null)).getSubcommands().values()) {
+      help(each);
     }
   }
 

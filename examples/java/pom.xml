@@ -16,7 +16,7 @@
       <dependency>
         <groupId>io.tributary</groupId>
         <artifactId>tributary-bom</artifactId>
-        <version>0.5.0</version>
+        <version>0.6.0</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>

@@ -193,8 +193,6 @@ def _seed_task(order, public):
     with _seedings.mixed_with(None):
         for generator in ("random", "numpy.random", "torch"):
             _seed_secretly(generator, order["secret"])
-    if _seedings.secret:
-        _seedings.secret = order["secret"]  # it may now depend on the site's state
 
 
 def _seed_secretly(generator: str, secret: str) -> None:
@@ -373,15 +371,6 @@ class _Seedings:
 
 
 _seedings = _Seedings()
-
-
-def _with_state(order, state):
-    """Mixes the digest of a kept state into a task's secret, which a site of release d3dfaffe may send twice."""
-    if not state:
-        return order
-    mixed = hashlib.shake_256(order["secret"].encode() + state).hexdigest(40)
-    seed = {"seed": int(mixed[64:], 16) >> 11} if "seed" in order else {}  # 53 bits, as in the protocol
-    return {**order, "secret": mixed[:64], **seed}
 
 
 @contextlib.contextmanager
@@ -563,7 +552,7 @@ class _Model:
     def layout(self, program, job=None):
         tensors = [{"name": n, "shape": s or (1,), "trainable": n not in self.frozen} for n, s in self.shapes.items()]
         if job and re.search(r"""\b(server|algorithm)["']? *:""", _job_text(job)):
-            for tensor in tensors:  # FedAvg and batch norm need no such key, and older sites do not know it
+            for tensor in tensors:  # FedAvg and batch norm need no such key
                 if tensor["name"] in self.buffers and not tensor["name"].endswith((".running_mean", ".running_var")):
                     tensor["buffer"] = True
         return {"program": program, "tensors": tensors}
@@ -775,23 +764,12 @@ class _Pipes:
 
         return SiteStates(self.state_directory or Path(self.files["parameters"]).parent, self.job, self.site)
 
-    def with_state(self, order, round):
-        """The order, with secret seeds that depend on the state from before that round."""
-        if "secret" not in order:
-            return order
-        try:
-            states = self.site_states()
-        except (Error, Refused):  # then the task cannot read a state either
-            return order
-        return _with_state(order, states.digest_before(round))
-
     def parameters(self):
         return _unflatten(_numpy().fromfile(self.files["parameters"], "<f4"), self.tensors)
 
     def train(self, order):
         old = self.parameters()
         model = self.model.holding(old, training=True)
-        order = self.with_state(order, order["round"])
         _seed_task(order, order["seed"])
         task = Task(self.site, self.job, order, self.training, self.steps, self.progress, self.model.takes_one_row())
         task._states = self.site_states
@@ -823,7 +801,7 @@ class _Pipes:
 
     def evaluate(self, order):
         model = self.model.holding(self.parameters())
-        _seed_task(self.with_state(order, order["round"] + 1), order["round"])
+        _seed_task(order, order["round"])
         means = self.model.scores(model, self.held_out, lambda: self.site_states().before(order["round"] + 1))
         loss, count = means["loss"], _count(self.held_out)
         if loss < 0:
@@ -938,7 +916,7 @@ def _names_pretrained(text: str) -> bool:
 
 
 def _scores(part, metrics=None):
-    """The coordinator names every score in `metrics`. An older one has only `scores`."""
+    """`metrics` has the measures by name. `scores` adds figures such as the threshold."""
     scores = {name: value for name, value in part.get("scores", {}).items() if isinstance(value, float)}
     named = {re.sub("[A-Z]", r"_\g<0>", k).lower(): v for k, v in scores.items()}
     return {"loss": part.get("loss"), **named, **(metrics or {})}
@@ -1392,7 +1370,7 @@ class Federation:
                         print(note, flush=True)
                 said = about.get("notes", [])
                 news = status.get("reason") or state
-                if _state(about["job"]) == "waiting" or "waiting" in status:  # an older coordinator has only that
+                if _state(about["job"]) == "waiting":
                     news = f"waiting ({status.get('reason') or 'waits for sites'})"
             except Error as failure:
                 if not failure.__cause__ or heard is None or time.monotonic() - heard > _AWAY_SECONDS:
@@ -1420,9 +1398,8 @@ class Federation:
         run = Run(self._records(job, 0), {}, summary.get("modelDigest"), fetch)
         run.summary = summary
         run._download = lambda out: self._job_command("a model cannot come from", "fetch", job, f"--out={out}")
-        with contextlib.suppress(Error):  # an older coordinator does not tell
-            run.job = self._ask("GET", "jobs", job, "spec")
-            run.model_history = self._ask("GET", "jobs", job, "history") or None
+        run.job = self._ask("GET", "jobs", job, "spec")
+        run.model_history = self._ask("GET", "jobs", job, "history") or None
         return run
 
 
@@ -1824,7 +1801,7 @@ class _Simulation:
         stated = json.loads((self.out / "simulation.json").read_bytes())
         run.job, run._parameters = stated["job"], {key: stated[key] for key in ("select",) if key in stated}
         run._description = (models / "model.json").read_bytes()
-        with contextlib.suppress(FileNotFoundError):  # statistics have none, and an older program writes none
+        with contextlib.suppress(FileNotFoundError):  # statistics have none
             run.model_history = json.loads((models / "tributary_history.json").read_bytes())
         if summary.get("testLoss") is not None and run.job.get("evaluate", {}).get("on") != "test":
             tested = _scores({"loss": summary["testLoss"], "scores": summary.get("testScores") or {}}, summary.get("testMetrics"))

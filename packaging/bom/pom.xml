@@ -4,7 +4,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.tributary</groupId>
   <artifactId>tributary-bom</artifactId>
-  <version>0.5.0</version>
+  <version>0.6.0</version>
   <packaging>pom</packaging>
   <name>Tributary bill of materials</name>
   <description>One version for all of Tributary's libraries: import it in dependencyManagement.</description>
@@ -20,91 +20,86 @@
       <dependency>
         <groupId>io.tributary</groupId>
         <artifactId>tributary-common</artifactId>
-        <version>0.5.0</version>
+        <version>0.6.0</version>
       </dependency>
       <dependency>
         <groupId>io.tributary</groupId>
         <artifactId>tributary-certs</artifactId>
-        <version>0.5.0</version>
+        <version>0.6.0</version>
       </dependency>
       <dependency>
         <groupId>io.tributary</groupId>
         <artifactId>tributary-nd4j-libraries</artifactId>
-        <version>0.5.0</version>
+        <version>0.6.0</version>
       </dependency>
       <dependency>
         <groupId>io.tributary</groupId>
         <artifactId>tributary-training</artifactId>
-        <version>0.5.0</version>
-      </dependency>
-      <dependency>
-        <groupId>io.tributary</groupId>
-        <artifactId>tributary-transformer</artifactId>
-        <version>0.5.0</version>
+        <version>0.6.0</version>
       </dependency>
       <dependency>
         <groupId>io.tributary</groupId>
         <artifactId>tributary-client</artifactId>
-        <version>0.5.0</version>
+        <version>0.6.0</version>
       </dependency>
       <dependency>
         <groupId>io.tributary</groupId>
         <artifactId>tributary-coordinator</artifactId>
-        <version>0.5.0</version>
+        <version>0.6.0</version>
       </dependency>
       <dependency>
         <groupId>io.tributary</groupId>
         <artifactId>tributary-simulation</artifactId>
-        <version>0.5.0</version>
+        <version>0.6.0</version>
       </dependency>
       <dependency>
         <groupId>io.tributary</groupId>
         <artifactId>tributary-predict</artifactId>
-        <version>0.5.0</version>
+        <version>0.6.0</version>
       </dependency>
       <dependency>
         <groupId>io.tributary</groupId>
         <artifactId>tributary-readers</artifactId>
-        <version>0.5.0</version>
+        <version>0.6.0</version>
       </dependency>
       <dependency>
         <groupId>io.tributary</groupId>
         <artifactId>tributary-tokenizer</artifactId>
-        <version>0.5.0</version>
+        <version>0.6.0</version>
       </dependency>
       <dependency>
         <groupId>io.tributary</groupId>
         <artifactId>tributary-natives</artifactId>
-        <version>0.5.0</version>
+        <version>0.6.0</version>
       </dependency>
       <dependency>
         <groupId>io.tributary</groupId>
         <artifactId>tributary-natives-linux-x86_64</artifactId>
-        <version>0.5.0</version>
+        <version>0.6.0</version>
         <type>pom</type>
       </dependency>
       <dependency>
         <groupId>io.tributary</groupId>
         <artifactId>tributary-natives-linux-arm64</artifactId>
-        <version>0.5.0</version>
+        <version>0.6.0</version>
         <type>pom</type>
       </dependency>
       <dependency>
         <groupId>io.tributary</groupId>
         <artifactId>tributary-natives-macosx-x86_64</artifactId>
-        <version>0.5.0</version>
+        <version>0.6.0</version>
         <type>pom</type>
       </dependency>
       <dependency>
         <groupId>io.tributary</groupId>
         <artifactId>tributary-natives-macosx-arm64</artifactId>
-        <version>0.5.0</version>
+        <version>0.6.0</version>
         <type>pom</type>
       </dependency>
       <dependency>
         <groupId>io.tributary</groupId>
         <artifactId>tributary-natives-windows-x86_64</artifactId>
-        <version>0.5.0</version>
+        <version>0.6.0</version>
         <type>pom</type>
       </dependency>
     </dependencies>

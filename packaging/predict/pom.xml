@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.tributary</groupId>
     <artifactId>tributary-parent</artifactId>
-    <version>0.5.0</version>
+    <version>0.6.0</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>tributary-predict</artifactId>
@@ -25,7 +25,6 @@
         <exclusion><groupId>io.tributary</groupId><artifactId>tributary-certs</artifactId></exclusion>
         <exclusion><groupId>io.tributary</groupId><artifactId>tributary-natives</artifactId></exclusion>
         <exclusion><groupId>io.tributary</groupId><artifactId>tributary-nd4j-libraries</artifactId></exclusion>
-        <exclusion><groupId>io.tributary</groupId><artifactId>tributary-transformer</artifactId></exclusion>
         <exclusion><groupId>com.nimbusds</groupId><artifactId>*</artifactId></exclusion>
         <exclusion><groupId>io.airlift</groupId><artifactId>*</artifactId></exclusion>
         <exclusion><groupId>io.micrometer</groupId><artifactId>*</artifactId></exclusion>

@@ -1,10 +1,8 @@
 """Tributary from Python: simulate a federation, steer a real one, or train at a site.
 
-`_core` is the file that users may also copy alone, as tributary.py. Every name of it
-is a name of this package.
+`_core` is the file that users may also copy alone, as tributary.py. Its public names
+are names of this package too.
 """
-
-from typing import TYPE_CHECKING
 
 from . import _core
 from ._core import *
@@ -22,11 +20,3 @@ __doc__ = _core.__doc__
 for _name in __all__:
     if getattr(globals()[_name], "__module__", None) == _core.__name__:
         globals()[_name].__module__ = __name__
-
-if not TYPE_CHECKING:  # a type checker should still find misspelt names
-
-    def __getattr__(name: str) -> object:
-        try:
-            return getattr(_core, name)
-        except AttributeError:
-            raise AttributeError(f"module {__name__!r} has no attribute {name!r}") from None

@@ -21,7 +21,7 @@ from typing import Any, TypeVar
 
 _T = TypeVar("_T")
 _CONTINUATION, _BINARY, _PING, _PONG = 0, 2, 9, 10
-_SENT_FRAME_BYTES = 16 << 10  # a coordinator of 0.2.0 fails on much larger ones
+_SENT_FRAME_BYTES = 16 << 10  # a coordinator accepts at most 64 KiB
 _MAX_FRAME_BYTES = 1 << 20
 
 

@@ -33,11 +33,6 @@ class SiteStates:
         names = ((file.stem.split("-"), file) for file in self._directory.glob("*-*.pickle"))
         return sorted((int(round), int(earlier), file) for (round, earlier), file in names)
 
-    def digest_before(self, round: int) -> bytes:
-        """The SHA-256 of what `before` reads. Empty if there is no state."""
-        earlier = [file for at, _, file in self._files() if at < round]
-        return hashlib.sha256(earlier[-1].read_bytes()).digest() if earlier else b""
-
     def before(self, round: int) -> Any:
         """The state that the newest training before this round has left."""
         files = self._files()

@@ -27,7 +27,7 @@ from typing import Any, NoReturn
 
 import numpy as np
 
-from . import _core, _pickling, _relay
+from . import _core, _relay, _worker_copy
 
 Task = Callable[[int, Callable[[], bool]], object]  # of the worker's number, and whether to go on
 
@@ -47,7 +47,7 @@ class Workers:
         self._news: list[tuple[str, Any]] = []
         try:
             with open(directory / "task", "wb") as file:
-                self._inbox.files = _pickling.dump([_settings(), task], file)
+                self._inbox.files = _worker_copy.dump([_settings(), task], file)
         except Exception as failure:  # noqa: BLE001 - an object may refuse in any way
             self._news.append(("failed", _line(failure)))
         else:
@@ -233,7 +233,7 @@ def _load(file: Path) -> Task:
     os.environ["TRIBUTARY_WORKER"] = "importing"
     show, warnings.showwarning = warnings.showwarning, lambda *_, **__: None  # the caller has seen those of imports
     with open(file, "rb") as copy, _appending_logs():
-        things = _pickling.load(copy)
+        things = _worker_copy.load(copy)
         settings = next(things)
         for call in settings:
             call()

@@ -4,7 +4,7 @@
   <!-- Without our parent: its versions of Jackson, Netty and Protobuf must not reach Spark. -->
   <groupId>io.tributary</groupId>
   <artifactId>tributary-spark</artifactId>
-  <version>0.5.0</version>
+  <version>0.6.0</version>
   <name>Tributary on Spark</name>
   <description>One jar for spark-submit, and a small Spark from Maven's artefacts to try it with.</description>
 

@@ -1,6 +1,7 @@
 """What a script can rely on after a command: its exit code, JSON keys, files and columns."""
 import json
 import re
+from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
 from urllib.parse import quote
@@ -53,19 +54,21 @@ def add_keys(facts: Facts, subject: str, value: object) -> None:
             add_keys(facts, f"{subject}/{quote(key)}", item)
 
 
-def breaks(recorded: Facts, today: Facts) -> list[str]:
+def breaks(recorded: Facts, today: Facts) -> Iterator[str]:
     """Keys and files may be added anywhere, but columns only at the end."""
-    found = []
     for subject, then in recorded.items():
         now = today.get(subject, "")
         if subject == "exit":
             if now != then:
-                return [f"exit code {now}, but it was {then}"]
+                yield f"exit code {now}, but it was {then}"
+                return
         elif subject.startswith("columns"):
-            if now != then and not now.startswith((then + ",", then + ";")):
-                found.append(f"{subject}: '{now}', but they were '{then}'")
+            before, after = re.split("[,;]", then), re.split("[,;]", now)
+            yield from (f"{subject}: lost {column}" for column in before if column not in after)
+            kept = [column for column in before if column in after]
+            if after[:len(kept)] != kept:
+                yield f"{subject}: '{now}', but they were '{then}'"
         elif subject.endswith(("Interval", "/pace[]")) and not now:
             pass  # an interval is null for some scores, and the clock decides whether a round has a pace
-        elif lost := sorted(set(then.split()) - set(now.split()) - {"pace"}):
-            found.append(f"{subject}: lost {' '.join(lost)}")
-    return found
+        else:
+            yield from (f"{subject}: lost {name}" for name in sorted(set(then.split()) - set(now.split()) - {"pace"}))

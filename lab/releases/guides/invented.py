@@ -1,4 +1,4 @@
-"""Writes the data that the guides leave to their reader. The records use these files, so only add to them."""
+"""Writes the data that the guides leave to their reader. The record uses these files, so only add to them."""
 import json
 from collections.abc import Callable
 from pathlib import Path

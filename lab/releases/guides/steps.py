@@ -4,6 +4,7 @@ import json
 import shlex
 import time
 from dataclasses import dataclass, field
+from itertools import pairwise
 from pathlib import Path
 
 from facts import Facts, observe
@@ -16,6 +17,7 @@ FUNCTIONS = Path(__file__).resolve().with_name("functions.bash")
 class Step:
     verb: str
     text: str
+    page: str
     facts: Facts = field(default_factory=dict)
 
     def __str__(self) -> str:
@@ -24,18 +26,25 @@ class Step:
 
 def read(file: Path) -> list[Step]:
     steps: list[Step] = []
+    page = ""
     for line in file.read_text().splitlines():
         if line.startswith(" "):
             subject, _, seen = line.lstrip().partition(": ")
             steps[-1].facts[subject] = seen
         elif line and not line.startswith("#"):
             verb, _, text = line.partition(" ")
-            steps += [Step("run", text), Step("run", text + " --output json")] if verb == "both" else [Step(verb, text)]
+            page = text if verb == "page" else page
+            steps += [Step("run", text, page), Step("run", text + " --output json", page)] if verb == "both" else [Step(verb, text, page)]
     return steps
 
 
+def lanes(steps: list[Step]) -> list[list[Step]]:
+    starts = [at for at, step in enumerate(steps) if at == 0 or step.verb == "lane"]
+    return [steps[start:end] for start, end in pairwise([*starts, len(steps)])]
+
+
 def write(file: Path, steps: list[Step]) -> None:
-    lines = ["# The release answered these steps so. Never edit or renew this record. guides/script explains the steps."]
+    lines = ["# The release answered these steps so. Never edit or renew this record. The file `script` explains the steps."]
     for step in steps:
         lines += [str(step), *(f"    {subject}: {seen}" for subject, seen in step.facts.items())]
     file.write_text("\n".join(lines) + "\n")
@@ -54,6 +63,8 @@ class Performer:
             return observe(words, code, self.program.out.read_text(errors="replace"))
         if step.verb == "noisy":
             return {"exit": str(self.program.run(self.words(step.text)))}
+        if step.verb == "parse":
+            return {"exit": str(self.program.parse(shlex.split(step.text, comments=True)))}
         if step.verb == "until":
             pattern, _, command = step.text.partition(" ")
             deadline = time.monotonic() + PATIENCE
@@ -84,7 +95,7 @@ class Performer:
             self.program.start(self.words(step.text))
         elif step.verb == "stop":
             self.program.stop()
-        elif step.verb not in ("page", "parse"):
+        elif step.verb not in ("lane", "page"):
             raise SystemExit(f"there is no such step: {step}")
         return {}
 

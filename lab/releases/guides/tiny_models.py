@@ -1,4 +1,4 @@
-"""Writes tiny random models under the hub names that the guides use. Records pin their digests, so their bytes must stay."""
+"""Writes tiny random models under the hub names that the guides use. The record pins their digests, so their bytes must stay."""
 import json
 import math
 import random

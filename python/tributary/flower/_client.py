@@ -13,7 +13,7 @@ from flwr.client import Client, NumPyClient
 from flwr.clientapp import ClientApp
 
 from tributary import _core
-from tributary._pickling import ModuleState
+from tributary._worker_copy import ModuleState
 
 from ._errors import Unsupported
 from ._generators import Generators

@@ -18,8 +18,9 @@ from dataclasses import dataclass
 from types import FunctionType, ModuleType
 from typing import Any
 
-from tributary import _pickling
+from tributary._users_code import is_users, names_in
 from tributary._variables import Scope, Variables
+from tributary._worker_copy import mark
 
 from ._filled_caches import filled_caches
 
@@ -108,14 +109,14 @@ def _reached(parts: list[Any], scopes: list[Scope]) -> tuple[set[str], set[Funct
         for thing in waiting:
             seen[id(thing)] = thing
             if inspect.ismodule(thing):
-                if _pickling.is_users(thing):
+                if is_users(thing):
                     namespaces[id(vars(thing))] = vars(thing)
             elif any(thing is part for part in parts) or _is_users_code(thing):
                 owners = list(Variables({"": thing}).owners.values())
                 methods = [method for owner in owners if inspect.isclass(owner) for method in vars(owner).values()]
                 for function in filter(inspect.isfunction, owners + methods):  # Variables leaves __init__ out
                     functions.add(function)
-                    names |= _pickling._names(function.__code__)
+                    names |= names_in(function.__code__)
                     namespaces[id(function.__globals__)] = function.__globals__
         named = (values[name] for values in namespaces.values() for name in names & values.keys())
         waiting = [value for value in named if id(value) not in seen]
@@ -124,7 +125,7 @@ def _reached(parts: list[Any], scopes: list[Scope]) -> tuple[set[str], set[Funct
 
 def _is_users_code(thing: object) -> bool:
     module = getattr(thing, "__module__", None)
-    return isinstance(module, str) and (module == "__main__" or _pickling.is_users(sys.modules.get(module)))
+    return isinstance(module, str) and (module == "__main__" or is_users(sys.modules.get(module)))
 
 
 class Strategies(contextlib.ExitStack):
@@ -155,14 +156,14 @@ def _state_of(strategy: Any) -> Iterator[None]:
     for name, value in before.items():
         if isinstance(value, (dict, list, set)) or type(value).__module__.startswith("numpy"):
             with contextlib.suppress(Exception):  # what cannot be copied stays as the run leaves it
-                copies[name], marks[name] = copy.deepcopy(value), _pickling._mark(value)
+                copies[name], marks[name] = copy.deepcopy(value), mark(value)
     try:
         yield
     finally:
         for name, left in vars(strategy).items():
             if name not in before:
                 undo.append(functools.partial(_remove, vars(strategy), name, left))
-            elif left is not before[name] or (name in marks and marks[name] != _pickling._mark(left)):
+            elif left is not before[name] or (name in marks and marks[name] != mark(left)):
                 undo.append(functools.partial(_reset, scope, name, left, copies.get(name, before[name])))
 
 

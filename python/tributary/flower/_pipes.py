@@ -146,10 +146,9 @@ class SitePipes(_AppPipes):
         return reply
 
     def seed(self, action: str, order: Config) -> None:
-        """A site of an older release sends neither key. Its app is not seeded, which keeps the noise secret too."""
+        """The job's seed is used only if the site asks for it, since it would make the noise public."""
         if "secret" in order:
-            state = self.states.digest_before(_task_number(action, order["round"]))
-            _core._seed_task(_core._with_state(order, state), None)
+            _core._seed_task(order, None)
         elif order.get("public-seed"):
             node = int(self.node_config.get("partition-id", 0)) + 1
             _core._seed(task_seed(self.job["seed"], node, action, order["round"]))

@@ -18,7 +18,7 @@ import tomli  # Flower brings it
 from flwr.common.config import flatten_dict
 
 from tributary import _core
-from tributary._pickling import is_users
+from tributary._users_code import is_users
 
 from ._settings import Config
 

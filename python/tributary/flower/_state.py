@@ -31,11 +31,6 @@ class States:
         names = ((file.stem.split("-"), file) for file in self._directory.glob("*-*.state"))
         return sorted((int(task), int(earlier), file) for (task, earlier), file in names)
 
-    def digest_before(self, task: int) -> bytes:
-        """The SHA-256 of what `rewind_to` reads. Empty if there is no state."""
-        earlier = [file for at, _, file in self._files() if at < task]
-        return hashlib.sha256(earlier[-1].read_bytes()).digest() if earlier else b""
-
     def rewind_to(self, task: int) -> RecordDict:
         """Forgets this task and later ones, and returns the state before it."""
         files = self._files()

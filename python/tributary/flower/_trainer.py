@@ -17,7 +17,7 @@ from typing import Any, NoReturn
 import numpy as np
 from flwr.app import ArrayRecord, Context, RecordDict
 
-from tributary import _core, _pickling
+from tributary import _core, _worker_copy
 
 from . import _arrays, _job, _leftovers, _messages, _server
 from ._client import ClientCode
@@ -178,7 +178,7 @@ class Trainer:
 
     def _modules(self) -> list[ModuleType]:
         """Where the client's code could cache something that outlives the run."""
-        return self._project.users_modules() if self._project else _pickling.users_modules(self._code.definition())
+        return self._project.users_modules() if self._project else _worker_copy.users_modules(self._code.definition())
 
     def _submit(self, federation: _core.Federation, given: Any) -> str:
         self._code.require_coordinated()

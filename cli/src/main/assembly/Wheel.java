@@ -230,6 +230,8 @@ class Wheel {
               one -> metadata.append("Requires-Dist: %s; extra == \"%s\"\n".formatted(one, key)));
         } else if (table.equals("[project]") && FIELDS.containsKey(key)) {
           metadata.append(FIELDS.get(key) + ": " + values.get(0) + "\n");
+        } else if (table.equals("[project]") && key.equals("dependencies")) {
+          values.forEach(one -> metadata.append("Requires-Dist: " + one + "\n"));
         } else if (line.equals("dynamic = [\"version\"]")) {
           metadata.append("Version: " + version + "\n");
         } else {

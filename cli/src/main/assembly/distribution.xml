@@ -73,17 +73,6 @@
         <exclude>**/__pycache__/**</exclude>
       </excludes>
     </fileSet>
-    <!-- Where the scripts of the release b11c14c look for them. -->
-    <fileSet>
-      <directory>../examples/jobs</directory>
-      <outputDirectory>jobs</outputDirectory>
-      <includes>
-        <include>classify.yaml</include>
-        <include>llama-tiny.yaml</include>
-        <include>shakespeare.yaml</include>
-        <include>spam.yaml</include>
-      </includes>
-    </fileSet>
     <fileSet>
       <directory>../examples/python</directory>
       <outputDirectory>examples/python</outputDirectory>

@@ -276,18 +276,6 @@ class Parts(Case):
 
         self.assertEqual(_core._Model(Released(), 0).scores({}, None, dict), {"loss": 1})
 
-    def test_a_secret_seed_depends_on_the_state_that_the_task_starts_from(self) -> None:
-        pipes = _core._Pipes(None, None, None, None)
-        pipes.job, pipes.state_directory = {"name": "j", "model": {}, "seed": 0}, self.folder
-        order = {"secret": "ab" * 32, "seed": 1, "round": 2}
-        pipes.site_states().keep(1, {"times": 1})
-        first = pipes.with_state(order, 2)
-        pipes.site_states().keep(2, {"times": 2})
-        self.assertEqual(pipes.with_state(order, 2), first)
-        pipes.site_states().keep(1, {"times": 5})
-        other = pipes.with_state(order, 2)
-        self.assertEqual([key for key in order if other[key] != first[key]], ["secret", "seed"])
-
     def test_mlflow_loads_a_pytorch_model_back(self) -> None:
         import torch
 

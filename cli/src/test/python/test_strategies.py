@@ -29,9 +29,7 @@ from flwr.serverapp import ServerApp
 from flwr.serverapp import strategy as current
 from numpy.testing import assert_allclose, assert_array_equal
 from tributary.flower import Unsupported, _versions, trainer
-from tributary.flower._pipes import SitePipes
 from tributary.flower._settings import Settings
-from tributary.flower._state import States
 
 logging.getLogger("flwr").setLevel(logging.ERROR)
 
@@ -203,19 +201,6 @@ class Own(Case):
             settings = Settings([], {}, {}, None, "arrays", "config", "num-examples", None, live)
             self.assertIn(name, settings.text())
             self.assertEqual(Settings.of({"model": {"external": {"settings": settings.text()}}}), settings)
-
-    def test_a_secret_seed_depends_on_the_state_that_the_task_starts_from(self) -> None:
-        site = mock.Mock(states=States(Path("state")))
-
-        def noise_after(task: int, value: int) -> float:
-            site.states.rewind_to(task)
-            site.states.keep(task, RecordDict({"m": MetricRecord({"value": value})}))
-            SitePipes.seed(site, "train", {"secret": "ab" * 32, "round": 2})
-            return random.random()
-
-        first = noise_after(2, 1)
-        self.assertEqual(noise_after(3, 2), first)
-        self.assertNotEqual(noise_after(2, 5), first)
 
     def test_a_strategy_keeps_its_results_until_it_runs_again(self) -> None:
         class Noting(current.FedMedian):

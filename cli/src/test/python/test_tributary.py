@@ -204,9 +204,10 @@ class Hard(Case):
     def test_the_wheel_finds_its_command_with_the_standard_library_alone(self):
         command = Path(os.environ["TRIBUTARY"])
         (wheel,) = command.parents[1].glob("python/*.whl")
-        script = f"import sys; sys.path.append('{self.folder}'); import tributary; print(tributary._command())"
+        script = f"import sys; sys.path.append('{self.folder}'); import tributary; print(tributary._core._command())"
         subprocess.run(
-            [sys.executable, "-m", "pip", "-q", "install", "--no-index", "-t", self.folder, wheel], check=True
+            [sys.executable, "-m", "pip", "-q", "install", "--no-index", "--no-deps", "-t", self.folder, wheel],
+            check=True,
         )
         self.assertEqual(
             subprocess.check_output([sys.executable, "-S", "-c", script], env={}, text=True).strip(), str(command)

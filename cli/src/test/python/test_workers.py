@@ -99,6 +99,19 @@ class Workers(unittest.TestCase):
             """)
         self.assertEqual(said, ["(2, True, 'old') 3 torch.float64"] * 2 + ["started True"])
 
+    def test_a_scripts_objects_can_be_kept_in_a_sites_state(self) -> None:
+        said = self.script("""
+            import pickle
+            class Moments:
+                count = 3
+            def task(index): print(type(pickle.loads(pickle.dumps(Moments()))) is Moments)
+            """)
+        self.assertEqual(said, ["True", "True", "started True"])
+
+    def test_a_module_that_simulates_while_it_is_imported_does_not_run_again(self) -> None:
+        (self.folder / "mine.py").write_text("print('once')\nRATE = 2\ndef task(index): print(RATE)" + IN_WORKERS)
+        self.assertEqual(self.script("import mine", ""), ["2", "2", "once", "started True"])
+
     def test_views_of_a_tensor_share_one_copy_of_it(self) -> None:
         said = self.script("""
             import torch

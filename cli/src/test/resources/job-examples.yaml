@@ -415,4 +415,3 @@ update.max-weight:
   update: {max-weight: 100000}
 validation-sites:
   validation-sites: [east]
-defaults: {defaults: 0.2.0}

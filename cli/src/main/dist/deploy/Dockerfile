@@ -1,4 +1,4 @@
-# In the unpacked archive for linux-x86_64:  docker build -f deploy/Dockerfile -t tributary:0.5.0 .
+# In the unpacked archive for linux-x86_64:  docker build -f deploy/Dockerfile -t tributary:0.6.0 .
 # The project builds and publishes no image: this file has never been run.
 FROM debian:12-slim
 RUN useradd --uid 10001 --create-home --home-dir /var/lib/tributary tributary

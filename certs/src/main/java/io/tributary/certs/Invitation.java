@@ -12,8 +12,8 @@ import java.util.regex.Pattern;
 /**
  * The one line with which a site joins: {@code tributary://SITE@HOST:PORT/ROOT/SECRET/EXPIRY}.
  *
- * <p>The URL of an ingress stands in it as {@code https+HOST+PATH}. With slashes, an older release
- * would report a damaged line. This way it reports an address that it cannot use.
+ * <p>The URL of an ingress stands in it as {@code https+HOST+PATH}. Slashes separate the parts of
+ * the line, so the address cannot have any.
  *
  * @param address of the coordinator: {@code HOST:PORT}, or the URL of an ingress
  * @param root the root's fingerprint

@@ -197,21 +197,4 @@ class AnswersTest {
 
     assertThat(directory.resolve("said.jsonl")).content().containsSubsequence("\"pay\"", "\"go\"");
   }
-
-  @Test
-  void underTheDefaultsOf040ProseGetsTheModelOfTheEarlierDefaultsAlsoOnResuming()
-      throws IOException {
-    here.write(
-        "prose.jsonl",
-        rows(12, i -> "{'prompt': 'q', 'completion': 'a# b# c# d# e# f#.'}".replace("#", "" + i)));
-    here.write("open.yaml", "{name: a, model: {from: tiny}, defaults: 0.4.0}");
-    here.write("pinned.yaml", "{name: a, model: {from: tiny}, defaults: 0.3.0}");
-    String simulate = "simulate --data ~prose.jsonl --sites 2 --job ";
-    String digest = here.json(simulate + "~pinned.yaml").get("modelDigest").asText();
-
-    for (int start = 0; start < 2; start++) {
-      assertThat(here.run(0, simulate + "~open.yaml --out ~open"))
-          .contains(digest, "texts are prose");
-    }
-  }
 }

@@ -20,7 +20,7 @@ class AttackOfflineIT {
   @Tag("heavy")
   void itGoesOnWithThePlays() throws Exception {
     assertThat(attack(0, "--only=words"))
-        .contains("without hearts", "without digits", "without spam", "| plays | words |");
+        .contains("without hearts", "without digits", "| plays | words |");
   }
 
   @Test

@@ -369,11 +369,10 @@ class BadInputTest {
         .as(command.getCommandSpec().qualifiedName())
         .allMatch(
             named ->
-                named.hidden()
-                    || List.of("NAME", "JOB", "LINE|FILE", "COMMAND", "SHELL")
-                        .contains(named.paramLabel()));
+                List.of("NAME", "JOB", "LINE|FILE", "COMMAND", "SHELL")
+                    .contains(named.paramLabel()));
     assertThat(command.getCommandSpec().options())
-        .noneMatch(option -> option.longestName().equals("--run") && !option.hidden());
+        .noneMatch(option -> option.longestName().equals("--run"));
     command.getSubcommands().values().forEach(BadInputTest::namesJobs);
   }
 

@@ -19,7 +19,6 @@ class BillOfMaterialsTest {
           "certs",
           "nd4j-libraries",
           "training",
-          "transformer",
           "client",
           "coordinator",
           "simulation",
@@ -51,27 +50,5 @@ class BillOfMaterialsTest {
     String list = bom.substring(0, bom.indexOf("</dependencyManagement>"));
     assertThat(Pattern.compile("<version>").matcher(list).results().count())
         .isEqualTo(LIBRARIES.size() + 1);
-  }
-
-  @Test
-  void theBuildGuardsThePackagesThatTheManualCallsPublic() throws IOException {
-    List<String> promised =
-        Files.readString(ROOT.resolve("docs/reference/api.md"))
-            .lines()
-            .dropWhile(line -> !line.startsWith("| module | public packages"))
-            .takeWhile(line -> line.startsWith("|"))
-            .skip(2)
-            .map(BillOfMaterialsTest::lastNames)
-            .toList();
-    assertThat(
-            Files.readAllLines(ROOT.resolve("packaging/bom/public-packages")).stream()
-                .filter(line -> !line.startsWith("#"))
-                .map(BillOfMaterialsTest::lastNames))
-        .containsExactlyElementsOf(promised);
-  }
-
-  /** The manual leaves out what a name shares with the one before it. */
-  private static String lastNames(String line) {
-    return line.replaceAll("\\w*\\.", "").replaceAll("\\W+", " ").strip();
   }
 }

@@ -62,7 +62,8 @@ class CallsFromJavaTest {
         .data(table)
         .sites(2)
         .partition("dirichlet:9")
-        .reading(new DataOptions(null, Map.of("decimal-comma", true, "delimiter", ";"), null));
+        .reading(
+            new DataOptions(null, Map.of("decimal-comma", true, "delimiter", ";"), null, null));
   }
 
   @Test

@@ -113,9 +113,9 @@ class CloneEqualsFileTest {
           JobChanges.clone(source.get(), unset, set, CloneEqualsFileTest::resolve, said::add);
       file.ifPresent(
           wanted ->
-              assertThat(clone.withoutStatedKeys())
+              assertThat(List.of(clone.job(), clone.openKeys()))
                   .as("%s to %s", before, after)
-                  .isEqualTo(wanted.withoutStatedKeys()));
+                  .isEqualTo(List.of(wanted.job(), wanted.openKeys())));
     } catch (UserErrorException e) {
       said.add(e.getMessage());
     }
@@ -140,7 +140,7 @@ class CloneEqualsFileTest {
   }
 
   private static Submission resolve(StatedJob stated) {
-    return StatedJobs.submission(stated, () -> 5, any -> Optional.empty(), Optional.empty());
+    return StatedJobs.submission(stated, () -> 5, any -> Optional.empty());
   }
 
   /** Reads YAML, with a tiny checkpoint in place of each name on the hub. */

@@ -182,7 +182,7 @@ enum DataKind {
   Scenario scenario(Workspace here, String partition) {
     return new Scenario()
         .data(here.directory().resolve(this == IMAGES_FROM_SCRATCH ? "sites/all.csv" : "sites"))
-        .reading(new DataOptions(here.directory().resolve("reading.yaml"), Map.of(), null))
+        .reading(new DataOptions(here.directory().resolve("reading.yaml"), Map.of(), null, null))
         .sites(SITES)
         .partition(partition);
   }

@@ -17,8 +17,8 @@ import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.simulation.FederationHome;
 import io.tributary.simulation.LoopbackPort;
+import io.tributary.training.hub.Hub;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -49,7 +49,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @Tag("heavy")
 class FamilyPresetsIT {
-  private static final String TOKENIZER = "/all-minilm-l6-v2-tokenizer.json";
   private static final List<String> SITES = List.of("north", "south");
 
   /** What a job says of its model; {@code TOKENIZER} stands for the digest of MiniLM's. */
@@ -92,10 +91,13 @@ class FamilyPresetsIT {
 
   @BeforeAll
   static void startTheFederation() throws IOException {
-    Path tokenizer = directory.resolve("tokenizer.json");
-    try (InputStream file = FamilyPresetsIT.class.getResourceAsStream(TOKENIZER)) {
-      Files.copy(file, tokenizer);
-    }
+    Path tokenizer =
+        Hub.fromEnvironment()
+            .fetchFiles(
+                "sentence-transformers/all-MiniLM-L6-v2",
+                "1110a243fdf4706b3f48f1d95db1a4f5529b4d41",
+                List.of("tokenizer.json"))
+            .resolve("tokenizer.json");
     tokenizerDigest =
         "sha256:" + Digest.sha256(ByteBuffer.wrap(Files.readAllBytes(tokenizer))).hex();
     Map<String, byte[]> texts = new LinkedHashMap<>();

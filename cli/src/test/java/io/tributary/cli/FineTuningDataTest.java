@@ -8,7 +8,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.Json;
+import io.tributary.coordinator.JobReader;
+import io.tributary.coordinator.store.StoredPlans;
 import io.tributary.training.jobs.JobFiles;
+import io.tributary.training.jobs.StatedJobs;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -28,6 +31,7 @@ class FineTuningDataTest {
   private static final String SIMULATE =
       "simulate --job ~job.yaml --data ~sites --workers 1 --out ~";
   private static final String PRIVATE = ", privacy: {protect: record, epsilon: 8.0, delta: 1.0e-5}";
+  private static final String CUT = "1 of 31 conversations are cut off at 2048 tokens";
   private static final int CLOSE = 257;
 
   @TempDir Path directory;
@@ -43,7 +47,7 @@ class FineTuningDataTest {
         config,
         Json.MAPPER
             .readValue(config.toFile(), ObjectNode.class)
-            .put("max_position_embeddings", 2048)
+            .put("max_position_embeddings", 4096)
             .toString());
   }
 
@@ -96,22 +100,19 @@ class FineTuningDataTest {
     assertThat(work.run(0, SIMULATE + "whole")).doesNotContain("cut off", "context-length");
     job("from: tiny", PRIVATE);
     assertThat(work.run(0, SIMULATE + "whole-private")).doesNotContain("cut off");
-    String earlier = ", defaults: 0.4.0";
-    job("from: tiny", earlier);
-    assertThat(work.run(0, SIMULATE + "real"))
-        .contains(
-            "state model.context-length: 1024", "1 of 31 conversations are cut off at 256 tokens");
+    conversations("long ".repeat(420) + ",ok,true\n");
+    job("from: tiny", "");
+    assertThat(work.run(0, SIMULATE + "real")).contains("state model.context-length: 4096", CUT);
     assertThat(work.run(0, SIMULATE + "run --policy none"))
-        .contains("model.context-length: 1024")
+        .contains("model.context-length: 4096")
         .doesNotContain("cut off");
     assertThat(work.run(0, SIMULATE + "run --policy none")).contains("completed");
-    assertThat(modelOf("run").path("context-length").asInt()).isEqualTo(1024);
-    job("from: tiny", earlier + ", privacy: {protect: none}");
+    assertThat(modelOf("run").path("context-length").asInt()).isEqualTo(4096);
+    job("from: tiny", ", privacy: {protect: none}");
     assertThat(work.run(0, SIMULATE + "stated --policy none"))
-        .contains("model.context-length: 1024");
-    job("from: tiny", earlier + PRIVATE);
-    assertThat(work.run(0, SIMULATE + "private --policy none"))
-        .contains("1 of 31 conversations are cut off at 256 tokens");
+        .contains("model.context-length: 4096");
+    job("from: tiny", PRIVATE);
+    assertThat(work.run(0, SIMULATE + "private --policy none")).contains(CUT);
   }
 
   @Test
@@ -120,7 +121,10 @@ class FineTuningDataTest {
     conversations("long ".repeat(120) + ",ok,true\n");
     job("from: tiny, context-length: 256", "");
     work.run(0, SIMULATE + "run");
-    job("from: tiny", "");
+    Path home = directory.resolve("run/coordinator");
+    new StoredPlans(home)
+        .keepStated(
+            JobReader.of(home).job("a").job().runId(), StatedJobs.read(job("from: tiny", "")));
     assertThat(work.run(0, SIMULATE + "run")).contains("cut off at 256 tokens");
   }
 

@@ -9,12 +9,13 @@ import io.tributary.common.algorithm.CheckedMean;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.ServerRules;
 import io.tributary.common.base.FineTuningDefaults;
+import io.tributary.common.base.ReadJobs;
+import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.TaskJobs;
 import io.tributary.common.model.FeedForwardRules;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.InitialWeights;
@@ -22,14 +23,12 @@ import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.NormRules;
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TransformerConfig;
-import io.tributary.common.older.EarlierDefaults;
-import io.tributary.common.older.KnownFallbacks;
-import io.tributary.common.older.OlderClones;
 import io.tributary.common.store.Json;
 import io.tributary.common.tensor.Layout;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
+import io.tributary.training.jobs.JobChanges;
 import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.jobs.StatedJobs;
 import java.io.IOException;
@@ -50,7 +49,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class FineTuningDefaultsTest {
   private static final String CLASSES = "data: {classes: [bad, good]}";
   private static final String DP_SGD = "privacy: {protect: record, epsilon: 8, delta: 1.0e-5}";
-  private static final String DEFAULTS_OF_D3DFAFFE =
+  private static final String BOUNDED_STEPS =
       "aggregation: {rule: weighted-mean}, server: {optimizer: momentum, momentum: 0.6}, local: {steps: 40, batch-size: 4, site-steps: {least: 1, most: 100000000}}";
   private static final TransformerConfig DECODER = new TransformerConfig(256, 16, 2, 4, 24, 160);
 
@@ -147,21 +146,6 @@ class FineTuningDefaultsTest {
   }
 
   @Test
-  @Tag("slow")
-  void aRunUnderTheEarlierDefaultsGoesOnFromItsShortFileButNotFromAChangedOne() throws IOException {
-    job(
-        "pooling: family, window: 0",
-        CLASSES
-            + ", aggregation: {rule: weighted-mean}, local: {steps: 10, batch-size: 16, learning-rate: 0.001}");
-    String digest = simulated("run");
-    job("", CLASSES);
-    assertThat(simulated("run")).isEqualTo(digest);
-    job("pooling: mean", CLASSES);
-    assertThat(here.run(3, "simulate --job ~job.yaml --data ~sites --out ~run"))
-        .contains("holds another simulation");
-  }
-
-  @Test
   void aLanguageModelOfFewRoundsTakesSmallStepsWithoutMomentum() throws IOException {
     writeCheckpoint(here, "writer", DECODER);
     JobSpec job =
@@ -189,28 +173,13 @@ class FineTuningDefaultsTest {
   }
 
   @Test
-  @Tag("slow")
-  void aRunKeepsWhatAnEarlierReleaseMadeOfItsCheckpoint() throws IOException {
+  void aBegunJobKeepsWhatItMadeOfItsCheckpoint() throws IOException {
     TinyChatModel.write(here.directory().resolve("chat"), TinyChatModel.TEMPLATE);
     Path file = here.write("chat.yaml", "{name: a, rounds: 1, model: {from: chat}}");
     JobSpec chat = JobFiles.read(file);
     JobSpec refusedTemplate = withBase(chat, "chat-format", null);
-    assertThat(continued(file, refusedTemplate)).isEqualTo(refusedTemplate).isNotEqualTo(chat);
-
-    job("pooling: family", "data: {classes: [bad, good]}");
-    simulated("first");
-    file =
-        here.write(
-            "case.yaml",
-            "{name: a, rounds: 1, model: {from: first}, data: {classes: [GOOD, BAD]}}");
-    JobSpec kept = StatedJobs.withMergedBase(StatedJobs.read(file)).resolve(() -> 2).job();
-    assertThat(continued(file, kept)).isEqualTo(kept).isNotEqualTo(JobFiles.read(file));
-    JobSpec newHead =
-        Kinds.with(
-            withBase(kept, "classifier", false),
-            "data",
-            Kinds.with(kept.data(), "classes", List.of("GOOD", "BAD")));
-    assertThat(continued(file, newHead)).isEqualTo(newHead).isNotEqualTo(kept);
+    assertThat(refusedTemplate).isNotEqualTo(chat);
+    assertThat(goesOn(file, refusedTemplate)).isTrue();
   }
 
   private static JobSpec withBase(JobSpec job, String key, Object value) {
@@ -220,13 +189,13 @@ class FineTuningDefaultsTest {
 
   @Test
   void aCloneTakesTheStepsThatItStatesInFull() throws IOException {
-    JobSpec clone = OlderClones.apply(job("", CLASSES), List.of(), Map.of("local.steps", "200"));
+    JobSpec clone = cloned(job("", CLASSES), Map.of("local.steps", "200")).job();
     assertThat(TunedDefaults.atSite(clone, 3).steps()).isEqualTo(200);
   }
 
   @Test
   void theDefaultStepsKeepTheCheckOfOverlongUpdates() throws IOException {
-    JobSpec job = job("", CLASSES + ", round: {cohort: 5}, " + DEFAULTS_OF_D3DFAFFE);
+    JobSpec job = job("", CLASSES + ", round: {cohort: 5}, " + BOUNDED_STEPS);
     CheckedMean rule = (CheckedMean) CheckedMean.of(job.aggregator(), job.local());
     assertThat(rule.equalSteps()).isTrue();
     assertThat(rule.examplesForAllSteps()).isEqualTo(160);
@@ -272,43 +241,20 @@ class FineTuningDefaultsTest {
   }
 
   @Test
-  void aJobOfTheLastReleaseKeepsItsStepsAndBounds() throws IOException {
-    JobSpec stored = job("window: 0", CLASSES + ", " + DEFAULTS_OF_D3DFAFFE);
-    JobSpec today = job("", CLASSES);
-    assertThat(continued(here.directory().resolve("job.yaml"), stored))
-        .isEqualTo(stored)
-        .isNotEqualTo(today);
+  void aBegunJobKeepsItsStepsAndBounds() throws IOException {
+    JobSpec stored = job("window: 0", CLASSES + ", " + BOUNDED_STEPS);
+    assertThat(job("", CLASSES)).isNotEqualTo(stored);
+    assertThat(goesOn(here.directory().resolve("job.yaml"), stored)).isTrue();
   }
 
   @Test
-  void fallbacksSurviveTheWireACloneAndARestartButChangeNoStatedKey() throws IOException {
-    Path file = here.directory().resolve("job.yaml");
-    Submission open = withFallbacks(file, job("", CLASSES));
-    JobSpec oldest =
-        open.fallbacks().stream()
-            .filter(job -> !job.model().head().poolsDirectly())
-            .findFirst()
-            .orElseThrow();
-    assertThat(oldest.local().epochs()).isOne();
-    assertThat(KnownFallbacks.of(open.job())).isEqualTo(open);
-    assertThat(OlderClones.apply(open, List.of(), Map.of("round.quorum", "1")).openKeys())
-        .containsExactly("round.cohort");
-    assertThat(OlderClones.apply(open, List.of(), Map.of("round.cohort", "5")).openKeys())
-        .isEmpty();
-    assertThat(Submission.read(open.toJson(), file.toString())).isEqualTo(open);
-    assertThat(continued(file, oldest)).isEqualTo(oldest);
-    assertThat(OlderClones.apply(open, List.of(), Map.of("rounds", "7")).fallbacks())
-        .contains(Kinds.with(oldest, "rounds", 7));
-    assertThat(withFallbacks(file, job("pooling: mean", CLASSES)).choices())
-        .allMatch(job -> job.model().head().poolsDirectly());
-  }
-
-  @Test
-  void theLastReleasesJobIsAFallbackForPoliciesThatWereWrittenForIt() throws IOException {
-    JobSpec released = job("window: 0", CLASSES + ", " + DEFAULTS_OF_D3DFAFFE);
-    assertThat(withFallbacks(here.directory().resolve("job.yaml"), job("", CLASSES)))
-        .extracting(Submission::fallbacks)
-        .matches(fallbacks -> fallbacks.contains(released));
+  void openKeysSurviveTheWireAndACloneThatDoesNotStateThem() throws IOException {
+    JobSpec job = job("", CLASSES);
+    Submission open = ReadJobs.submissionOf(job);
+    assertThat(open.openKeys()).containsOnly("round.cohort", "round.quorum");
+    assertThat(Submission.read(open.toJson(), "it").toJson()).isEqualTo(open.toJson());
+    assertThat(cloned(job, Map.of("round.quorum", "1")).openKeys()).containsExactly("round.cohort");
+    assertThat(cloned(job, Map.of("round.cohort", "5")).openKeys()).isEmpty();
   }
 
   @Test
@@ -324,34 +270,24 @@ class FineTuningDefaultsTest {
                 stated,
                 JobSpec.fromJson(stated.toJson()),
                 job("", CLASSES + ", privacy: {masked: true}" + weight),
-                OlderClones.apply(unstated, List.of(), Map.of("update.max-weight", "1048576"))))
+                cloned(unstated, Map.of("update.max-weight", "1048576")).job()))
         .extracting(job -> job.update().maxWeight())
         .containsOnly(1_048_575L);
-    assertThat(TaskJobs.continuing(unstated.toJson(), stated))
-        .as("the job that an earlier release has stored for the same file")
-        .isEqualTo(unstated);
-    assertThat(TaskJobs.continuing(stated.toJson(), stated)).isEqualTo(stated);
   }
 
   @Test
   void aCloneKeepsAStatedBestRound() throws IOException {
     JobSpec job = job("", CLASSES + ", keep: best, local: {class-weights: {bad: 9}}");
-    assertThat(OlderClones.apply(job, List.of(), Map.of("rounds", "2")).keep())
-        .isEqualTo(JobSpec.Keep.BEST);
-  }
-
-  @Test
-  void aTaggersOldestFallbackHasNoPrior() throws IOException {
-    Submission tagger =
-        withFallbacks(here.directory().resolve("job.yaml"), job("", "data: {entities: [PER]}"));
-    assertThat(tagger.fallbacks()).last().matches(job -> job.model().head().prior() == null);
+    assertThat(cloned(job, Map.of("rounds", "2")).job().keep()).isEqualTo(JobSpec.Keep.BEST);
   }
 
   @Test
   void aCloneWithDpSgdDropsTheDefaultsThatDoNotGoWithIt() throws IOException {
     JobSpec clone =
-        OlderClones.apply(
-            job("", CLASSES), List.of(), Map.of("privacy", DP_SGD.substring("privacy: ".length())));
+        cloned(
+                job("", CLASSES + ", local: {head: trained}"),
+                Map.of("privacy", DP_SGD.substring("privacy: ".length())))
+            .job();
     assertThat(clone.local().steps()).isEqualTo(10);
     assertThat(clone.keep()).isNull();
   }
@@ -398,17 +334,17 @@ class FineTuningDefaultsTest {
         .isNull();
   }
 
-  /** Returns what a file means where an earlier release has stored this job. */
-  static JobSpec continued(Path file, JobSpec stored) {
-    return StatedJobs.submission(
-            StatedJobs.read(file),
-            () -> JobFiles.DEFAULT_SITES,
-            any -> Optional.empty(),
-            Optional.of(new Submission(stored, List.of())))
-        .job();
+  /** Whether a file means a job that was stored without its stated keys. */
+  static boolean goesOn(Path file, JobSpec stored) {
+    return resolved(StatedJobs.read(file)).goesOnWith(Submission.of(stored));
   }
 
-  static Submission withFallbacks(Path file, JobSpec job) {
-    return EarlierDefaults.withFallbacks(StatedJobs.read(file), job);
+  static Submission cloned(JobSpec source, Map<String, String> set) {
+    return JobChanges.clone(
+        ReadJobs.submissionOf(source), List.of(), set, FineTuningDefaultsTest::resolved, any -> {});
+  }
+
+  static Submission resolved(StatedJob stated) {
+    return StatedJobs.submission(stated, () -> JobFiles.DEFAULT_SITES, any -> Optional.empty());
   }
 }

@@ -8,6 +8,7 @@ import io.tributary.client.data.DataFiles;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.DataWatch;
 import io.tributary.client.data.Records;
+import io.tributary.client.data.Resize;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.SiteImages;
 import io.tributary.client.data.images.Pixels;
@@ -106,7 +107,7 @@ class ImageDataTest {
         Kinds.with(
             listed(ImageSites.table(directory, 0, 200, "label", ImageSites::label)),
             "resize",
-            new ImageSize(16, 16, null));
+            new Resize(16, 16));
     SiteData data = SiteData.read(source, null);
     for (long seed = 0; seed < 5; seed++) {
       JobSpec job =

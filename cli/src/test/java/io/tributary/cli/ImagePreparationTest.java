@@ -1,7 +1,6 @@
 package io.tributary.cli;
 
-import static io.tributary.cli.FineTuningDefaultsTest.continued;
-import static io.tributary.cli.FineTuningDefaultsTest.withFallbacks;
+import static io.tributary.cli.FineTuningDefaultsTest.goesOn;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
@@ -9,13 +8,10 @@ import static org.assertj.core.api.Assertions.within;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteImages;
 import io.tributary.client.predict.internal.kinds.AskedModel;
-import io.tributary.common.base.Submission;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.VisionRules;
-import io.tributary.common.wire.Caller;
-import io.tributary.coordinator.internal.sites.SiteVersion;
 import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
 import io.tributary.training.jobs.JobFiles;
@@ -64,28 +60,11 @@ class ImagePreparationTest {
   }
 
   @Test
-  void olderSitesAndBegunJobsKeepTheCropAndTheirSplit() throws IOException {
-    JobSpec today = job("");
-    Path file = file("", "");
-    SiteVersion older =
-        new SiteVersion(
-            Caller.CAPABILITIES.stream().filter(each -> !each.equals(Caller.VISION_2)).toList());
-    assertThat(older.objection(today).orElseThrow()).contains("data.whole-image");
-    Submission submission = Submission.read(withFallbacks(file, today).toJson(), "it");
-    // The first is the job of 0.3.0, which differs only in its rate, for stewards who approved it.
-    assertThat(submission.fallbacks().get(0).local().learningRate())
-        .isCloseTo(5 * today.local().learningRate(), within(1e-12));
-    JobSpec earlier = submission.fallbacks().get(1);
-    assertThat(older.objection(earlier)).isEmpty();
-    String newerKey = "(whole|window|patient)[\\w-]*\":";
-    assertThat(today.toJson()).asString().containsPattern(newerKey);
-    assertThat(earlier.toJson()).asString().doesNotContainPattern(newerKey);
-    assertThat(continued(file, earlier)).isEqualTo(earlier);
+  void begunJobsKeepTheCropAndTheirSplit() throws IOException {
     JobSpec cropping = job(", whole-image: false, patient-ids: false");
-    assertThat(continued(file("", ""), cropping)).isEqualTo(cropping);
-    assertThat(older.objection(cropping)).isEmpty();
-    assertThat(older.objection(job(", whole-image: false, patient-ids: false" + WINDOW)))
-        .isPresent();
+    assertThat(job("")).isNotEqualTo(cropping);
+    assertThat(goesOn(file("", ""), cropping)).isTrue();
+    assertThat(goesOn(file("", ", whole-image: true"), cropping)).isFalse();
   }
 
   @Test
@@ -95,10 +74,7 @@ class ImagePreparationTest {
       Path next = file(", initial-weights: '" + "0".repeat(64) + "'", "");
       JobSpec second =
           StatedJobs.submission(
-                  StatedJobs.read(next),
-                  () -> 2,
-                  any -> Optional.of(first.modelConfig()),
-                  Optional.empty())
+                  StatedJobs.read(next), () -> 2, any -> Optional.of(first.modelConfig()))
               .job();
       assertThat(rules(second)).isEqualTo(rules(first));
     }

@@ -9,7 +9,6 @@ import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.internal.keys.DefaultsVersion;
 import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.HeadRules;
@@ -124,7 +123,6 @@ class JobFieldsTest {
     collect("", JobSpec.class, keys);
     assertThat(keys).hasSizeGreaterThan(80).contains("model.position.max-distance", "seed");
     collectKeysOfFineTuning(keys);
-    keys.add(DefaultsVersion.KEY);
     keys.add("schedule.passes"); // it is gone once model.from is resolved
     assertThat(keys).contains("model.from", "data.entities", "data.pairs", "data.window.width");
     String pages = page() + Files.readString(DOCUMENT.resolveSibling("algorithms.md"));
@@ -301,6 +299,8 @@ class JobFieldsTest {
               VisionRules.Resample.BILINEAR,
               List.of(0.0),
               List.of(1.0),
+              null,
+              null,
               null,
               null);
       base = Kinds.with(base, "vision", vision);

@@ -3,13 +3,10 @@ package io.tributary.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.common.base.ExplainedYaml;
-import io.tributary.common.base.FineTuningDefaults;
 import io.tributary.common.base.JobMethod;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.older.EarlierDefaults;
 import io.tributary.training.jobs.StatedJobs;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -80,17 +77,12 @@ class JobMethodTest {
   }
 
   @Test
-  void aFallbackIsNotBlamedOnItsOwnDefaults() throws IOException {
-    StatedJob stated = stated("", "");
-    assertThat(EarlierDefaults.withFallbacks(stated, job(stated)).fallbacks())
-        .filteredOn(job -> !Exchanges.areIn(job))
-        .isNotEmpty()
-        .allSatisfy(
-            job ->
-                assertThat(JobMethod.warnings(stated, job))
-                    .singleElement()
-                    .asString()
-                    .contains("an earlier release"));
+  void aJobThatBeganWithATrainedHeadIsNotBlamedOnItsOwnDefaults() throws IOException {
+    JobSpec begun = job(stated("", "local: {head: trained}"));
+    assertThat(JobMethod.warnings(stated("", ""), begun))
+        .singleElement()
+        .asString()
+        .contains("because the job began so");
   }
 
   @Test
@@ -148,24 +140,15 @@ class JobMethodTest {
     StatedJob sgd = stated("", "local: {optimizer: sgd}");
     assertThat(job(sgd).local().learningRate()).isGreaterThan(0.01);
 
-    StatedJob earlier =
-        sgd.taking(
-            each -> !FineTuningDefaults.NewDefault.Release.F0BE87FC.laterDefaults().contains(each));
-    for (Optional<StatedJob> stored : List.of(Optional.of(earlier), Optional.<StatedJob>empty())) {
-      Submission begun = new Submission(job(earlier), List.of(), Set.of(), stored);
-      assertThat(
-              StatedJobs.submission(sgd, () -> 4, any -> Optional.empty(), Optional.of(begun))
-                  .job()
-                  .local()
-                  .learningRate())
-          .isEqualTo(0.001);
-    }
+    JobSpec begun = job(stated("", "local: {optimizer: sgd, learning-rate: 0.001}"));
+    assertThat(List.of(Submission.of(sgd, begun), Submission.of(begun)))
+        .allMatch(Submission.of(sgd, job(sgd))::goesOnWith);
   }
 
   @Test
   void statedKeysThatGiveAnotherJobAreNotKept() throws IOException {
     Submission sent =
-        new Submission(job(stated("", DP_SGD)), List.of(), Set.of(), Optional.of(stated("", "")));
+        new Submission(job(stated("", DP_SGD)), Set.of(), Optional.of(stated("", "")));
     assertThat(Submission.read(sent.toJson(), "it").stated()).isEmpty();
   }
 }

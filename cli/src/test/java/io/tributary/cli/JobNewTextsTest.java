@@ -3,6 +3,8 @@ package io.tributary.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.charset.Charset;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -30,6 +32,19 @@ class JobNewTextsTest {
             "name: reviews",
             "model: {from: sentence-transformers/all-MiniLM-L6-v2}",
             "data: {classes: [bad, good]}");
+  }
+
+  @Test
+  void textsInAnotherEncodingAreDraftedOnceItIsSet() throws IOException {
+    Path file = here.write("notes.csv", "");
+    Files.writeString(
+        file,
+        "text,label\n" + "dobrý den,dětské\nna shledanou,oční\n".repeat(20),
+        Charset.forName("windows-1250"));
+    assertThat(here.run(1, "job new --from ~notes.csv"))
+        .contains("notes.csv", "is not UTF-8 in line 2", "--encoding");
+    assertThat(here.run(0, "job new --from ~notes.csv --encoding windows-1250"))
+        .contains("dětské", "oční");
   }
 
   @Test

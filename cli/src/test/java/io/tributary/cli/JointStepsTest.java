@@ -79,7 +79,6 @@ class JointStepsTest {
         "local: {learning-rate: 0.1, sample-rate: 0.5} | true",
         "local: {steps: 4} | false",
         "local: {batch-size: 8} | false",
-        "defaults: 0.4.0 | false",
         "server: {optimizer: momentum} | false",
         "aggregation: {rule: median} | false",
         "local: {optimizer: sgd} | false"

@@ -4,13 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
-import io.tributary.common.base.Submission;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TableConfig;
-import io.tributary.common.model.TreeRules;
-import io.tributary.common.older.KnownFallbacks;
-import io.tributary.common.older.OlderTables;
-import io.tributary.common.program.AnalysisProgram;
 import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.TableEngine;
 import java.io.IOException;
@@ -66,13 +61,6 @@ class LabelLinkTest {
         .hasMessageContaining("must be above 0");
   }
 
-  @Test
-  void anOlderCoordinatorGetsTheJobOfAFileWithoutTheLink() {
-    Submission older =
-        OlderTables.withoutLink(KnownFallbacks.of(job("range: [0, 9], link: log"))).orElseThrow();
-    assertThat(older.choices()).isEqualTo(KnownFallbacks.of(job("range: [0, 9]")).choices());
-  }
-
   @ParameterizedTest
   @CsvSource({"log, 3.3834", "non-negative, 0"})
   void scoresAreThoseOfThePrediction(String link, double expected) {
@@ -116,9 +104,5 @@ class LabelLinkTest {
     here.run(0, "simulate --job ~j.yaml --data ~t.csv --sites 3 --out ~run");
     assertThat(here.run(0, "predict --model ~run --data ~new.csv"))
         .containsPattern("(?m),0(\\.0+)?,\\s*$");
-    JobSpec job = JobSpec.read(here.directory().resolve("j.yaml"));
-    assertThat(AnalysisProgram.forOlderSites(job).orElseThrow().analysis().trees())
-        .extracting(TreeRules::count, TreeRules::nonNegative)
-        .containsExactly(5, null);
   }
 }

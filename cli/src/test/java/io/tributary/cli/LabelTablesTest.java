@@ -61,8 +61,8 @@ class LabelTablesTest {
   private DataSource source(Kind kind, Path table, String keys) throws IOException {
     Path config = here.write("site.yaml", "data: {" + keys + "}");
     return kind == Kind.IMAGES
-        ? new DataOptions(config, Map.of("image", "file"), null).images(table, COLUMNS)
-        : new DataOptions(config, Map.of(), null).texts(table, List.of("text"), COLUMNS);
+        ? new DataOptions(config, Map.of("image", "file"), null, null).images(table, COLUMNS)
+        : new DataOptions(config, Map.of(), null, null).texts(table, List.of("text"), COLUMNS);
   }
 
   /** Images are found without --label. */
@@ -135,7 +135,8 @@ class LabelTablesTest {
     Path table = here.write("t.csv", "text,label\nu,\nv,x\nw,some\n");
     TextDataset texts =
         DataReader.read(
-                new DataOptions(config, Map.of(), null).texts(table, List.of("text"), "label"),
+                new DataOptions(config, Map.of(), null, null)
+                    .texts(table, List.of("text"), "label"),
                 DataLimits.standard())
             .sound();
     assertThat(IntStream.range(0, texts.textCount()).mapToObj(texts::label))

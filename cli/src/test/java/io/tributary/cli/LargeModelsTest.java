@@ -4,11 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tributary.common.base.StatedJob;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.NewModelDirectory;
 import io.tributary.common.model.TransformerConfig;
-import io.tributary.common.older.OlderClones;
 import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -208,16 +209,21 @@ class LargeModelsTest extends ExampleFederation {
             directory,
             "the job");
     JobSpec giant =
-        OlderClones.apply(
-            small,
-            List.of(),
-            Map.of(
-                "model.width",
-                "16384",
-                "model.feed-forward-width",
-                "65536",
-                "model.layers",
-                "800"));
+        JobKeys.job(
+            StatedJob.copyOf(small)
+                .edited(
+                    List.of(),
+                    Map.of(
+                        "model.width",
+                        "16384",
+                        "model.feed-forward-width",
+                        "65536",
+                        "model.layers",
+                        "800"),
+                    "--set",
+                    "the job")
+                .keys(),
+            "the job");
     start("north");
     assertThat(coordinator.run(giant).get().isCompleted()).isFalse();
     assertThat(run(0, "job show large --config ~coordinator.yaml"))

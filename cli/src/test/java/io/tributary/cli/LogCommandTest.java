@@ -211,11 +211,7 @@ class LogCommandTest {
   }
 
   @Test
-  void theFlagRunStillNamesAJobAndNotesTheNewSpellingOnce() {
-    Ran ran = run("log", "verify", "--file", file, "--ca", ca, "--run", "first");
-    refused(ran, 2, "a job's name (first)");
-    assertThat(ran.err()).containsOnlyOnce("note: --run NAME is now written NAME");
-    refused(run("log", "show", "--file", file, "--ca", ca, "--run", "a", "b"), 2, "named twice");
-    assertThat(run("log", "verify", "--help").out()).doesNotContain("--run");
+  void aJobsNameDoesNotGoWithALogFile() {
+    refused(run("log", "verify", "--file", file, "--ca", ca, "first"), 2, "a job's name (first)");
   }
 }

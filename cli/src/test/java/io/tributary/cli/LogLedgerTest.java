@@ -61,16 +61,22 @@ class LogLedgerTest {
   }
 
   private static JobSpec job(String name) {
-    return new JobSpec(
-        name,
-        3L,
-        2,
-        null,
-        new ModelSpec(null, 256, 4, 1, 2, 8, 4),
-        null,
-        new LocalTraining(null, 0.1, null, null, null, null, 4, 1, null),
-        new RoundRules(2, 1.0, 1, null, null, null, null, null),
-        null);
+    return JobSpec.builder()
+        .name(name)
+        .seed(3L)
+        .rounds(2)
+        .model(
+            ModelSpec.builder()
+                .vocabularySize(256)
+                .width(4)
+                .layers(1)
+                .heads(2)
+                .feedForwardWidth(8)
+                .contextLength(4)
+                .build())
+        .local(LocalTraining.builder().learningRate(0.1).batchSize(4).epochs(1).build())
+        .round(new RoundRules(2, 1.0, 1, null, null, null, null, null))
+        .build();
   }
 
   @BeforeEach

@@ -224,7 +224,10 @@ class ModelImportCommandTest {
   void whatOnlyAFlatImportCanDoIsRefusedForANamedModel() throws IOException {
     assertUsage("go with --from", "--model", from, "--freeze-embeddings");
     assertUsage("go with --from", "--model", from, "--pooling", "mean");
-    assertUsage("or a jar by --from", "--model", Files.createFile(directory.resolve("model.onnx")));
+    assertUsage(
+        "is a file: name the model's directory",
+        "--model",
+        Files.createFile(directory.resolve("model.onnx")));
   }
 
   @Test

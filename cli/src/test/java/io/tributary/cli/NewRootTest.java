@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tributary.client.AgentOptions;
 import io.tributary.client.ClientAgent;
-import io.tributary.client.PrivacyAccount;
 import io.tributary.client.ReceiptAudit;
 import io.tributary.client.SiteConfig;
+import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
@@ -89,7 +89,7 @@ class NewRootTest extends ExampleFederation {
     await("client receipts list" + NORTH, "patients.");
     found("new");
     SiteConfig before = config("north");
-    PrivacyAccount.Statement spent = PrivacyAccount.read(before).statement();
+    SpendAccount.Statement spent = SpendAccount.read(before).statement();
     assertThat(spent.withRunsUnderWay()).isGreaterThan(spent.spent());
     List<ReceiptAudit.Finding> receipts = ReceiptAudit.of(before).verify();
 
@@ -103,13 +103,13 @@ class NewRootTest extends ExampleFederation {
 
     assertThat(Kinds.with(config("north"), "coordinator", before.coordinator())).isEqualTo(before);
     assertThat(directory.resolve("north/client.yaml")).content().contains("# our budget");
-    assertThat(PrivacyAccount.read(before).statement().withRunsUnderWay()).isEqualTo(spent.spent());
+    assertThat(SpendAccount.read(before).statement().withRunsUnderWay()).isEqualTo(spent.spent());
     assertThat(run(0, "client jobs" + NORTH)).doesNotContain("approved");
     change("job.yaml", "rounds: 2000", "rounds: 2");
     approve();
     connect("north");
     train();
-    assertThat(PrivacyAccount.read(before).statement().runs()).hasSize(2);
+    assertThat(SpendAccount.read(before).statement().runs()).hasSize(2);
     assertThat(ReceiptAudit.of(before).verify()).containsAll(receipts);
     assertThat(run(0, "audit show --config ~coordinator.yaml"))
         .doesNotContain(receipts.get(0).run());
@@ -160,7 +160,6 @@ class NewRootTest extends ExampleFederation {
       connect(site);
     }
     assertThat(run(0, "client compare patients" + NORTH)).contains("this site alone");
-    assertThat(directory.resolve("north/home/layout")).hasContent("tributary-site-4");
     assertThat(coordinator.run(JobSpec.read(directory.resolve("job.yaml"))).get().isCompleted())
         .isFalse();
     assertThat(run(0, "audit show --config ~coordinator.yaml")).contains("repeat-masked");

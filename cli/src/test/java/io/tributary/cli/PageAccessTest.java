@@ -47,7 +47,6 @@ class PageAccessTest extends ExampleFederation {
       GET /v1/status: auditor viewer
       GET /v1/overview/N: auditor viewer
       GET /v1/comparison/NAME: auditor viewer
-      GET /v1/rounds: auditor viewer
       GET /v1/sites: auditor viewer
       GET /v1/jobs/NAME: auditor viewer
       GET /v1/jobs/NAME/history: auditor viewer

@@ -131,7 +131,7 @@ class PrivateFineTuningTest {
     for (var rate : Map.of(50.0, 0.02, 8.0, 0.02, 2.0, 0.01, 0.1, 0.007).entrySet()) {
       String privacy = "privacy: {protect: record, delta: 1.0e-5, epsilon: " + rate.getKey() + "}";
       JobSpec job = job("", privacy);
-      assertThat(job("", "defaults: 0.4.0, " + privacy).local().learningRate())
+      assertThat(job("", "server: {optimizer: momentum}, " + privacy).local().learningRate())
           .isEqualTo(rate.getValue());
       assertThat(job.local().learningRate()).isCloseTo(0.7 * rate.getValue(), within(1e-9));
       assertThat(job.model().tuning().freezesA()).isTrue();

@@ -69,7 +69,8 @@ class PythonIT {
   @Test
   @Tag("heavy")
   void workersAreNewProcessesWithTheScriptsCodeAndLoseNoLine() throws Exception {
-    python(PACKAGE, "torch").unittest("test_workers");
+    pythonOf("TRIBUTARY_TEST_TRANSFORMERS", "torch and the pinned cloudpickle")
+        .unittest("test_workers");
   }
 
   @Test

@@ -149,7 +149,8 @@ final class ReceiptsCommandTest {
                 digest("job"),
                 1,
                 digest("model 0"),
-                List.of(new LogEntry.Folded(PSEUDONYM, digest("update 1"), weight)),
+                List.of(
+                    new LogEntry.Folded(PSEUDONYM, digest("update 1"), weight, Optional.empty())),
                 List.of(),
                 digest("model 1"),
                 Optional.empty(),

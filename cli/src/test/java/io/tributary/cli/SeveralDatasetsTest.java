@@ -87,18 +87,16 @@ class SeveralDatasetsTest extends ExampleFederation {
   }
 
   @Test
-  void aHomeGetsLayoutFourWithItsFirstNamedDatasetAndKeepsItsReceipts() throws Exception {
+  void aHomeKeepsItsReceiptsWhenItGetsItsFirstNamedDataset() throws Exception {
     federate("patients");
     change("job.yaml", "rounds: 15", "rounds: 1");
     start("south", "north");
     train();
-    assertThat(directory.resolve("north-home/layout")).hasContent("tributary-site-3");
     change("north.yaml", "(?m)^data:", "datasets: {other: new.csv}\ndata:");
     for (int restart = 0; restart < 2; restart++) {
       open.pop().close();
       start("north");
     }
-    assertThat(directory.resolve("north-home/layout")).hasContent("tributary-site-4");
     assertThat(run(0, "client receipts verify --config ~north.yaml")).contains("patients");
   }
 }

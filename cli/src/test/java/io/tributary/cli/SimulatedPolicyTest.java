@@ -3,6 +3,9 @@ package io.tributary.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.tributary.coordinator.JobReader;
+import io.tributary.coordinator.store.StoredPlans;
+import io.tributary.training.jobs.StatedJobs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -174,10 +177,15 @@ class SimulatedPolicyTest {
   @Test
   void aPrivateRunKeepsTheDefaultsThatItBeganWith() throws IOException {
     String job = JOB.replace("masked: false", "protect: record, epsilon: 8, delta: 1.0e-5");
-    files.write("job.yaml", job + "defaults: 0.3.0");
+    files.write("job.yaml", job + "local: {learning-rate: 0.07}");
     JsonNode digest = files.json(RUN + " --out ~run").get("modelDigest");
-    files.write("job.yaml", job);
+    Path home = files.directory().resolve("run/coordinator");
+    new StoredPlans(home)
+        .keepStated(
+            JobReader.of(home).job("job").job().runId(),
+            StatedJobs.read(files.write("job.yaml", job)));
     assertThat(files.json(RUN + " --out ~run").get("modelDigest")).isEqualTo(digest);
+    assertThat(files.json(RUN + " --out ~new").get("modelDigest")).isNotEqualTo(digest);
   }
 
   @Test

@@ -13,7 +13,6 @@ import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.NormRules;
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TransformerConfig;
-import io.tributary.common.older.StatedTimes;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.JobReader;
 import io.tributary.coordinator.job.JobSummary;
@@ -121,7 +120,7 @@ class SimulationContractTest extends ExampleFederation {
   }
 
   private static String plan(Path home) {
-    return ConfigReader.toYaml(StatedTimes.unmarked(JobReader.of(home).spec("a")));
+    return ConfigReader.toYaml(JobReader.of(home).spec("a"));
   }
 
   /** Each case has its own federation, because a site remembers which sums it has released. */

@@ -1,7 +1,7 @@
 package io.tributary.cli;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_16;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -129,7 +129,7 @@ enum SiteFiles {
           Files.writeString(
               site.file(".csv"),
               plain.replace(',', ';').replace('.', ',').replace("yes", "Yes"),
-              ISO_8859_1);
+              UTF_8);
       default ->
           Files.writeString(
               site.file(".tsv"),

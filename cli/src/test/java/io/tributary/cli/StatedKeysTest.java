@@ -190,31 +190,29 @@ class StatedKeysTest {
   }
 
   @Test
-  void aRunNamesItsPinnedDefaultsAndDoesNotGoOnWithOthers() throws IOException {
+  void onlyAModelWithWindowsIsExportedWithAWarningAboutPipelines() throws IOException {
     String simulate = "simulate --job ~job.yaml --data ~sites --rounds 1 --out ~";
-    here.write("job.yaml", draft + "defaults: 0.2.0");
-    here.run(0, simulate + "old");
-    here.write("job.yaml", draft + "defaults: 0.3.0");
-    here.run(0, simulate + "new");
+    here.run(0, simulate + "windows");
+    here.write(
+        "job.yaml",
+        "{name: first, model: {from: m, head: {window: 0}}, data: {classes: [bad, good]}}");
+    here.run(0, simulate + "none");
 
-    assertThat(here.directory().resolve("old/report.md"))
-        .content()
-        .containsPattern("defaults\\W+0\\W+2\\W+0");
-    assertThat(here.run(3, simulate + "old")).contains("window");
-    assertThat(here.run(0, "model export --model ~old --format peft --out ~a"))
+    assertThat(here.run(3, simulate + "windows")).contains("window");
+    assertThat(here.run(0, "model export --model ~none --format peft --out ~a"))
         .doesNotContain("pipeline");
-    assertThat(here.run(0, "model export --model ~new --format peft --out ~b"))
+    assertThat(here.run(0, "model export --model ~windows --format peft --out ~b"))
         .contains("pipeline");
   }
 
   @Test
-  void deletingAContinuedJobDeletesTheBaseOfItsFallbackToo() throws IOException {
+  void deletingAContinuedJobDeletesItsBase() throws IOException {
     here.run(0, "simulate --job ~job.yaml --data ~sites --rounds 1 --out ~run");
     here.write("next.yaml", "{name: next, model: {from: run}}");
     Path bases = here.directory().resolve("home/bases");
     try (CoordinatorServer server = serve("home")) {
       here.run(0, "job submit --job ~next.yaml" + CONFIG);
-      assertThat(bases.toFile().list()).hasSize(2);
+      assertThat(bases.toFile().list()).hasSize(1);
       server.jobs().stop("next").join();
       here.run(0, "job delete next" + CONFIG);
       assertThat(bases).isEmptyDirectory();

@@ -103,8 +103,8 @@ class StrangersTextTest {
       Stream<Path> modules = Stream.concat(top, packaging);
       for (Path module : modules.filter(each -> Files.exists(each.resolve("pom.xml"))).toList()) {
         Path sources = module.resolve("src/main/java");
-        if (module.endsWith("examples") || !Files.exists(sources)) {
-          continue; // the spam example reads its mails as it likes
+        if (!Files.exists(sources)) {
+          continue;
         }
         try (Stream<Path> files = Files.walk(sources)) {
           List<Path> deciding =

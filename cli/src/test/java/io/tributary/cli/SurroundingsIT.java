@@ -193,14 +193,14 @@ class SurroundingsIT {
     Files.writeString(directory.resolve("a.csv"), "łódź,y\n" + "1,a\n".repeat(30));
     Files.writeString(
         directory.resolve("options"), "-Dfile.encoding=Cp1252 \"-Dline.separator=\\r\\n\"");
-    // A site's file that is not UTF-8 draws a warning in the log.
-    Files.writeString(
-        directory.resolve("s.yaml"),
-        SITE.formatted("a.csv") + " # März",
-        StandardCharsets.ISO_8859_1);
+    Files.writeString(directory.resolve("s.yaml"), SITE.formatted("a.csv"));
     assertThat(sh("TRIBUTARY_JAVA_OPTS=@options \"$T\" client data --config s.yaml"))
-        .contains("łódź")
-        .containsPattern("WARN .*[^?]\r\n");
+        .contains("łódź");
+    // The site has no certificate, and the log says so.
+    assertThat(
+            sh(
+                "TRIBUTARY_LOG_LEVEL=DEBUG TRIBUTARY_JAVA_OPTS=@options \"$T\" client start --config s.yaml || true"))
+        .containsPattern("DEBUG .*[^?]\r\n");
   }
 
   @ParameterizedTest

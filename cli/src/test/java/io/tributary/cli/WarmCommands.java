@@ -8,10 +8,12 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.util.Arrays;
+import picocli.CommandLine.ParameterException;
 
 /**
- * Runs one command after another for warm_unittest.py. A line of input is a JSON array with the
- * files for standard output and error, and then the command's words. The answer is the exit code.
+ * Runs one command after another for warm_unittest.py and the guard of the guides. A line of input
+ * is a JSON array with the files for standard output and error, and then the command's words. The
+ * answer is the exit code. After the word only-parse, the command is checked but not run.
  */
 public final class WarmCommands {
   private WarmCommands() {}
@@ -31,7 +33,18 @@ public final class WarmCommands {
         PrintStream err = new PrintStream(request[1], UTF_8)) {
       System.setOut(out);
       System.setErr(err);
-      return Main.commandLine(words).execute(words);
+      return words[0].equals("only-parse")
+          ? parse(Arrays.copyOfRange(words, 1, words.length))
+          : Main.commandLine(words).execute(words);
+    }
+  }
+
+  private static int parse(String[] words) {
+    try {
+      return Main.commandLine(words).parseArgs(words).hasSubcommand() ? 0 : 2;
+    } catch (ParameterException e) {
+      System.err.println(e.getMessage());
+      return 2;
     }
   }
 }

@@ -76,17 +76,17 @@ class WholeConversationsTest {
   }
 
   @Test
-  void shortConversationsAndPlainTextGiveTheWeightsOfTheEarlierContext() throws IOException {
+  void shortConversationsAndPlainTextGiveTheWeightsOfAShortContext() throws IOException {
     site("office", 12, i -> "bill ".repeat(20) + i, i -> "pay");
     here.write("notes.txt", "a calm night in bed. ".repeat(200));
-    String keys = "name: a, rounds: 2, local: {steps: 3}, model: {from: tiny}";
-    here.write("new.yaml", "{" + keys + "}");
-    here.write("old.yaml", "{defaults: 0.4.0, " + keys + "}");
+    String keys = "name: a, rounds: 2, local: {steps: 3}, model: {from: tiny";
+    here.write("whole.yaml", "{" + keys + "}}");
+    here.write("short.yaml", "{" + keys + ", context-length: 256}}");
 
     for (String data : List.of("sites/office.jsonl", "notes.txt")) {
       String simulate = "simulate --sites 2 --data ~" + data + " --job ";
-      assertThat(here.json(simulate + "~new.yaml").get("modelDigest"))
-          .isEqualTo(here.json(simulate + "~old.yaml").get("modelDigest"));
+      assertThat(here.json(simulate + "~whole.yaml").get("modelDigest"))
+          .isEqualTo(here.json(simulate + "~short.yaml").get("modelDigest"));
     }
   }
 

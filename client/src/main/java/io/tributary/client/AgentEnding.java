@@ -33,18 +33,11 @@ public record AgentEnding(Kind kind, String message) {
     }
   }
 
-  /** Whether the operator has ended the job. An older coordinator says so only in its reason. */
-  static boolean wasStopped(Farewell farewell) {
-    return farewell.hasStopped()
-        ? farewell.getStopped()
-        : farewell.getReason().startsWith("stopped by its operator");
-  }
-
   /** The ending of a site that stays until a run is over, after the coordinator's farewell. */
   static AgentEnding after(Farewell farewell) {
     String run = "run " + OneLine.of(farewell.getRunId());
     String reason = OneLine.of(farewell.getReason());
-    if (!farewell.getCompleted() && wasStopped(farewell)) {
+    if (!farewell.getCompleted() && farewell.getStopped()) {
       return new AgentEnding(Kind.FAILED, run + " was stopped by the coordinator's operator");
     }
     return new AgentEnding(

@@ -67,28 +67,6 @@ public record AgentOptions(
     Checks.range("cancelBoundMillis", cancelBoundMillis, 1, Long.MAX_VALUE);
   }
 
-  /** With the usual jitter, name and verifier. */
-  public AgentOptions(
-      boolean untilDone,
-      TrainerFactory trainers,
-      WireLimits limits,
-      Clock clock,
-      long cancelBoundMillis,
-      SessionBounds sessionBounds,
-      CrashPoint crash) {
-    this(
-        untilDone,
-        trainers,
-        limits,
-        clock,
-        0,
-        cancelBoundMillis,
-        sessionBounds,
-        SOFTWARE,
-        CertifiedVerifier::new,
-        crash);
-  }
-
   /** In service for ever, training what the site's file names. */
   public static AgentOptions standard() {
     return with(SiteTrainers::open);
@@ -102,62 +80,17 @@ public record AgentOptions(
         trainers,
         WireLimits.DEFAULT,
         Clock.systemUTC(),
+        0,
         CANCEL_BOUND_MILLIS,
         SessionBounds.DEFAULT,
+        SOFTWARE,
+        CertifiedVerifier::new,
         CrashPoint.NONE);
   }
 
   /** The same, ending with the job or not. */
   public AgentOptions untilDone(boolean ends) {
     return Kinds.with(this, "until-done", ends);
-  }
-
-  /**
-   * @deprecated Kept for release b11c14c. Use the canonical constructor.
-   */
-  @Deprecated
-  public AgentOptions withLimits(WireLimits other) {
-    return Kinds.with(this, "limits", other);
-  }
-
-  /**
-   * @deprecated Kept for release b11c14c. Use the canonical constructor.
-   */
-  @Deprecated
-  public AgentOptions withCancelBoundMillis(long other) {
-    return Kinds.with(this, "cancel-bound-millis", other);
-  }
-
-  /**
-   * @deprecated Kept for release b11c14c. Use the canonical constructor.
-   */
-  @Deprecated
-  public AgentOptions withSessionBounds(SessionBounds other) {
-    return Kinds.with(this, "session-bounds", other);
-  }
-
-  /**
-   * @deprecated Kept for release b11c14c. Use the canonical constructor.
-   */
-  @Deprecated
-  public AgentOptions withVerifiers(VerifierFactory other) {
-    return Kinds.with(this, "verifiers", other);
-  }
-
-  /**
-   * @deprecated Kept for release b11c14c. Use the canonical constructor.
-   */
-  @Deprecated
-  public AgentOptions withCrashPoint(CrashPoint other) {
-    return Kinds.with(this, "crash", other);
-  }
-
-  /**
-   * @deprecated Kept for release b11c14c. Use the canonical constructor.
-   */
-  @Deprecated
-  public AgentOptions withClock(Clock other) {
-    return Kinds.with(this, "clock", other);
   }
 
   /** Returns a builder, whose callers need no change when this record gets another component. */

@@ -32,12 +32,7 @@ public final class Approvals {
       String reason,
       String submittedBy,
       String purpose,
-      String reference) {
-    /** A job of which nobody has said who asks, or why. */
-    public Entry(String name, String digest, String state, String by, String reason) {
-      this(name, digest, state, by, reason, null, null, null);
-    }
-  }
+      String reference) {}
 
   private Approvals(ApprovalFiles files) {
     this.files = files;

@@ -130,9 +130,6 @@ public final class ClientAgent implements AutoCloseable {
                   Optional.of(
                       ClientPorts.Masks.of(home.home().resolve("masks"), certificate::material))),
               audit);
-      if (!config.datasets().isEmpty()) {
-        SiteHome.requireLayout4(home.home());
-      }
       this.homeId = SiteHome.id(home.home(), new SecureRandom());
       audit.require(
           Audit.user(),

@@ -154,7 +154,7 @@ public final class ClientCore {
     this.catalogue =
         new SiteCatalogue(
             datasets,
-            new ToldLimits(datasets, home),
+            new ToldLimits(datasets),
             home == null ? List::of : new JobRemarks(home),
             this::execute,
             ports.clock());
@@ -319,11 +319,6 @@ public final class ClientCore {
         LOG.error("site={} internal error while giving up", setup.site(), again);
       }
     }
-  }
-
-  /** Whether a crash point has killed the core. */
-  boolean isDead() {
-    return dead;
   }
 
   /** Passes a crash moment on, on any thread; one that throws is the death of the core. */
@@ -494,7 +489,7 @@ public final class ClientCore {
         farewell.getRunId(),
         farewell.getCompleted()
             ? ShownState.COMPLETED
-            : AgentEnding.wasStopped(farewell) ? ShownState.STOPPED : ShownState.FAILED,
+            : farewell.getStopped() ? ShownState.STOPPED : ShownState.FAILED,
         farewell.getReason(),
         farewell.getMayResume());
     if (!farewell.getMayResume()) {

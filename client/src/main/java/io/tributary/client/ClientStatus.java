@@ -21,17 +21,6 @@ public record ClientStatus(
     long bytesReceived,
     long bytesSent,
     int headExchange) {
-  /** Creates the status of a site that is not solving a head. */
-  public ClientStatus(
-      String site,
-      Doing doing,
-      int round,
-      long done,
-      long total,
-      long bytesReceived,
-      long bytesSent) {
-    this(site, doing, round, done, total, bytesReceived, bytesSent, 0);
-  }
 
   /** The things that a site does. */
   public enum Doing {

@@ -10,8 +10,6 @@ import io.tributary.client.data.DataReader;
 import io.tributary.client.data.DataReading;
 import io.tributary.client.data.FileLayout;
 import io.tributary.client.data.SiteData;
-import io.tributary.client.data.TextCopies;
-import io.tributary.client.data.TextEncoding;
 import io.tributary.client.data.TextLengths;
 import io.tributary.client.data.TokenizedTexts;
 import io.tributary.client.data.internal.files.DataProblems;
@@ -83,46 +81,6 @@ public record DataReport(
     long problemsLeftOut,
     List<FileLayout> layouts,
     @JsonInclude(JsonInclude.Include.NON_NULL) ConversationReport conversations) {
-  /** Without layouts. */
-  public DataReport(
-      String path,
-      String format,
-      String encoding,
-      int files,
-      int rows,
-      int emptyTexts,
-      int texts,
-      long bytes,
-      int copies,
-      String tokenizer,
-      Long tokens,
-      TextLengths lengths,
-      List<Label> labels,
-      long unlabelled,
-      DataForJob forJob,
-      List<DataProblem> problems,
-      long problemsLeftOut) {
-    this(
-        path,
-        format,
-        encoding,
-        files,
-        rows,
-        emptyTexts,
-        texts,
-        bytes,
-        copies,
-        tokenizer,
-        tokens,
-        lengths,
-        labels,
-        unlabelled,
-        forJob,
-        problems,
-        problemsLeftOut,
-        List.of(),
-        null);
-  }
 
   private static final int SHOWN_LABELS = 50;
 
@@ -159,7 +117,7 @@ public record DataReport(
     SiteData data = SiteData.of(reading.dataset(), site.tokenizerPath(), limits);
     ConversationReport chats = Conversations.of(data).map(all -> all.report(job)).orElse(null);
     TokenizedTexts texts = counted(data, chats == null ? job : null);
-    int copies = new TextCopies(data.by(TextModelConfig.BYTES).orElseThrow()).count();
+    int copies = data.by(TextModelConfig.BYTES).orElseThrow().copies();
     boolean governed =
         job != null && (job.protectsRecords() || Budgets.of(site).covering(job) != null);
     if (governed) {
@@ -226,13 +184,11 @@ public record DataReport(
 
   /** That of the first file which has one. */
   private static String encoding(DataReading reading) {
-    TextEncoding stated = reading.source().encoding();
     return reading.layouts().stream()
         .map(FileLayout::encoding)
         .filter(Objects::nonNull)
         .findFirst()
-        .orElse(stated == TextEncoding.AUTO ? TextEncoding.UTF_8 : stated)
-        .toString();
+        .orElse(reading.source().encoding());
   }
 
   private static List<Label> labels(DataReading reading) {

@@ -82,26 +82,7 @@ public final class ReceiptAudit {
       String pseudonym,
       String committedAt,
       Verdict verdict,
-      String detail) {
-
-    /**
-     * @deprecated Kept for release b11c14c. Use the canonical constructor.
-     */
-    @Deprecated
-    public Finding(
-        String run,
-        int round,
-        Integer attempt,
-        String updateDigest,
-        Long weight,
-        String pseudonym,
-        String committedAt,
-        Verdict verdict,
-        String detail) {
-      this(
-          run, round, attempt, updateDigest, weight, null, pseudonym, committedAt, verdict, detail);
-    }
-  }
+      String detail) {}
 
   private final SiteName site;
   private final SiteHome home;

@@ -1,8 +1,6 @@
 package io.tributary.client;
 
 import io.tributary.client.internal.analysis.SiteAnalysis;
-import io.tributary.client.internal.home.Outbox;
-import io.tributary.client.internal.log.ReceiptStore;
 import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.internal.storage.MemoryStorage;
 import io.tributary.client.internal.terms.PrivateTerms;
@@ -14,23 +12,13 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.TrainingTask;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.model.TableConfig;
-import io.tributary.common.store.DurableFiles;
 import io.tributary.common.tls.SiteName;
-import io.tributary.common.wire.Manifest;
-import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireLimits;
-import io.tributary.common.wire.v1.Evidence;
-import io.tributary.common.wire.v1.SignedStatement;
-import java.io.Closeable;
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
 /**
  * What the clients of a simulation keep, in the memory of their process: one copy of a model for
@@ -38,9 +26,9 @@ import java.util.function.Supplier;
  * no chunk of it; so a round's model is read once, whatever the number of clients.
  *
  * <p>Nothing outlives the process, so an update that waits is a client's own array, and receipts
- * are verified but not kept. On the simulation's thread only, but for {@link #put}.
+ * are verified but not kept. On the simulation's thread only, but for the keeping of an update.
  */
-public final class SharedMemory implements ClientStorage {
+public final class SharedMemory {
   private final MemoryStorage storage;
 
   /**
@@ -112,112 +100,5 @@ public final class SharedMemory implements ClientStorage {
 
   MemoryStorage storage() {
     return storage;
-  }
-
-  // Releases b3dad301 and e71cf6d4 offered the storage's own methods here, so they stay.
-
-  public JobSpec job(byte[] json) {
-    return storage.job(json);
-  }
-
-  public boolean isSimulated() {
-    return storage.isSimulated();
-  }
-
-  public PrivacyAccount account(SiteName site) {
-    return new PrivacyAccount(storage.account(site));
-  }
-
-  public void tidy(SiteName site, boolean counted, String sparedRun) {
-    storage.tidy(site, counted, sparedRun);
-  }
-
-  public LocalState state(SiteName site, String run) {
-    return new LocalState(storage.state(site, run));
-  }
-
-  public ModelDownload receive(Manifest manifest, boolean likeTheLast, Runnable whole) {
-    return storage.receive(manifest, likeTheLast, whole)::close;
-  }
-
-  public Optional<ReadyUpdate> ticket(TaskOrder order, Supplier<TrainingTask> task) {
-    return storage.ticket(order.value(), task).map(ReadyUpdate::new);
-  }
-
-  public ReadyUpdate put(TaskOrder order, DurableFiles.Content content, Map<String, Double> metrics)
-      throws IOException {
-    return new ReadyUpdate(storage.put(order.value(), content, metrics));
-  }
-
-  public ReadyUpdate putPrivate(
-      SiteName site, TaskOrder order, DurableFiles.Content content, Charge charge)
-      throws IOException {
-    return new ReadyUpdate(storage.putPrivate(site, order.value(), content, charge));
-  }
-
-  public Optional<ReadyUpdate> again(SiteName site, TaskOrder order) {
-    return storage.again(site, order.value()).map(ReadyUpdate::new);
-  }
-}
-
-// The released signatures above name these five types in this package, though no program can name
-// them. They are in this file so that the compiler refuses their use in any other.
-
-record TaskOrder(io.tributary.client.internal.terms.TaskOrder value) {}
-
-record ReadyUpdate(io.tributary.client.internal.terms.ReadyUpdate value) {}
-
-record LocalState(io.tributary.client.internal.home.LocalState value) {}
-
-interface ModelDownload extends Closeable {}
-
-/** The methods that a program could call on a released {@link SharedMemory} by inheritance. */
-interface ClientStorage {
-  interface Charge extends Outbox.Charge {}
-
-  default Optional<?> restore() {
-    return Optional.empty();
-  }
-
-  default boolean lostAnUpdate() {
-    return false;
-  }
-
-  default void takeBack(TaskId task) throws IOException {}
-
-  default void forget(String run) throws IOException {}
-
-  default ReceiptStore.Kept keepReceipt(SignedStatement receipt, TaskId task) throws IOException {
-    return ReceiptStore.Kept.NEW;
-  }
-
-  default boolean hasForked(String run) {
-    return false;
-  }
-
-  default Optional<?> followLogs() {
-    return Optional.empty();
-  }
-
-  default Evidence evidence() {
-    return Evidence.getDefaultInstance();
-  }
-
-  default Optional<?> logs() {
-    return Optional.empty();
-  }
-
-  default Optional<?> bases() {
-    return Optional.empty();
-  }
-
-  default Optional<?> finishedModels(SitePolicy policy, LocalTrainer trainer) {
-    return Optional.empty();
-  }
-
-  default void keepScaling(TaskId task, TableConfig scaled) throws IOException {}
-
-  default long folded(String run) {
-    return 0;
   }
 }

@@ -238,14 +238,6 @@ public record SiteConfig(
           ? this
           : new Coordinator(host, port, proxy, url, resolve(directory, httpsCa));
     }
-
-    /**
-     * @deprecated Kept for release b11c14c. Use the canonical constructor.
-     */
-    @Deprecated
-    public Coordinator(String host, Integer port) {
-      this(host, port, null);
-    }
   }
 
   /**
@@ -280,14 +272,6 @@ public record SiteConfig(
       required("tls.key", key);
       required("tls.ca", ca);
     }
-
-    /**
-     * @deprecated Kept for release b11c14c. Use the canonical constructor.
-     */
-    @Deprecated
-    public Tls(String certificate, String key, String ca) {
-      this(certificate, key, ca, null);
-    }
   }
 
   /**
@@ -298,15 +282,6 @@ public record SiteConfig(
    * @param signOn single sign-on at the page; or null
    */
   public record Admin(Integer port, HttpsConfig https, SignOnConfig signOn) {
-    /** Without single sign-on. */
-    public Admin(Integer port, HttpsConfig https) {
-      this(port, https, null);
-    }
-
-    /** On loopback only. */
-    public Admin(Integer port) {
-      this(port, null);
-    }
 
     Admin resolvedAgainst(Path directory) {
       return new Admin(
@@ -327,68 +302,6 @@ public record SiteConfig(
         SignOnChecks.atSite(signOn, port, https);
       }
     }
-  }
-
-  /** A site without named data sets. */
-  public SiteConfig(
-      Coordinator coordinator,
-      Tls tls,
-      String home,
-      DataSource data,
-      SitePolicy policy,
-      ReconnectBounds reconnect,
-      SiteTraining training,
-      String tokenizer,
-      List<TrainerRules> trainers,
-      SiteBudget privacy,
-      Admin admin,
-      EventCommand onEvent,
-      String syslog,
-      EngineRules engine) {
-    this(
-        coordinator,
-        tls,
-        home,
-        data,
-        policy,
-        reconnect,
-        training,
-        tokenizer,
-        trainers,
-        privacy,
-        admin,
-        onEvent,
-        syslog,
-        engine,
-        null);
-  }
-
-  /** A site without a budget. */
-  public SiteConfig(
-      Coordinator coordinator,
-      Tls tls,
-      String home,
-      DataSource data,
-      SitePolicy policy,
-      ReconnectBounds reconnect,
-      SiteTraining training,
-      String tokenizer,
-      List<TrainerRules> trainers) {
-    this(
-        coordinator,
-        tls,
-        home,
-        data,
-        policy,
-        reconnect,
-        training,
-        tokenizer,
-        trainers,
-        null,
-        null,
-        null,
-        null,
-        null);
   }
 
   /** Fills defaults and checks that everything is there. */
@@ -573,35 +486,6 @@ public record SiteConfig(
     if (value == null || (value instanceof String text && text.isBlank())) {
       throw new IllegalArgumentException(key + " is missing: the site's file must state it");
     }
-  }
-
-  /**
-   * @deprecated Kept for release b11c14c. Use the canonical constructor.
-   */
-  @Deprecated
-  public SiteConfig(
-      Coordinator coordinator,
-      Tls tls,
-      String home,
-      DataSource data,
-      SitePolicy policy,
-      ReconnectBounds reconnect) {
-    this(coordinator, tls, home, data, policy, reconnect, null);
-  }
-
-  /**
-   * @deprecated Kept for release b11c14c. Use the canonical constructor.
-   */
-  @Deprecated
-  public SiteConfig(
-      Coordinator coordinator,
-      Tls tls,
-      String home,
-      DataSource data,
-      SitePolicy policy,
-      ReconnectBounds reconnect,
-      SiteTraining training) {
-    this(coordinator, tls, home, data, policy, reconnect, training, null, null);
   }
 
   /** Returns a builder, whose callers need no change when this record gets another component. */

@@ -30,43 +30,4 @@ public record SiteSetup(
   public SiteSetup {
     policy = budget == null ? policy : policy.underBudget();
   }
-
-  /**
-   * @deprecated Kept for release b11c14c. Use the canonical constructor.
-   */
-  @Deprecated
-  public SiteSetup(
-      SiteName site,
-      SitePolicy policy,
-      SiteTraining training,
-      ReconnectBounds reconnect,
-      WireLimits limits,
-      SessionBounds sessionBounds,
-      boolean untilDone,
-      long jitterSeed) {
-    this(site, policy, training, reconnect, limits, sessionBounds, untilDone, jitterSeed, null);
-  }
-
-  /**
-   * @deprecated Kept for release b11c14c. Use the canonical constructor.
-   */
-  @Deprecated
-  public SiteSetup(
-      SiteName site,
-      SitePolicy policy,
-      ReconnectBounds reconnect,
-      WireLimits limits,
-      SessionBounds sessionBounds,
-      boolean untilDone,
-      long jitterSeed) {
-    this(
-        site,
-        policy,
-        SiteTraining.AS_THE_JOB_SAYS,
-        reconnect,
-        limits,
-        sessionBounds,
-        untilDone,
-        jitterSeed);
-  }
 }

@@ -591,7 +591,7 @@ public final class SiteTrainers implements LocalTrainer {
     @Override
     public LocalEvaluation evaluate(EvaluationTask task, TaskControl control) {
       return new LocalEvaluation(
-          0, 1, AnswerSums.NONE, answer(task.job(), true, () -> control.progress(0, 0)));
+          0, 1, AnswerSums.NONE, answer(task.job(), true, () -> control.progress(0, 0)), null);
     }
 
     private Statistics answer(JobSpec job, boolean leaves, Runnable alive) {

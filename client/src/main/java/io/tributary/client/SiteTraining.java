@@ -41,16 +41,10 @@ public record SiteTraining(Integer steps, Integer threads, String precision, Str
     }
   }
 
-  /** With the default back end. */
-  @JsonCreator(mode = JsonCreator.Mode.DISABLED)
-  public SiteTraining(Integer steps, Integer threads, String precision) {
-    this(steps, threads, precision, null);
-  }
-
   /** With the precision that suits the processor. */
   @JsonCreator(mode = JsonCreator.Mode.DISABLED)
   public SiteTraining(Integer steps, Integer threads) {
-    this(steps, threads, null);
+    this(steps, threads, null, null);
   }
 
   BackendKind backendOrDefault() {
@@ -59,14 +53,5 @@ public record SiteTraining(Integer steps, Integer threads, String precision, Str
 
   Precision precisionOrAuto() {
     return ComputeChoices.precision(precision);
-  }
-
-  /**
-   * @deprecated Kept for release b11c14c. Use the canonical constructor.
-   */
-  @Deprecated
-  @JsonCreator(mode = JsonCreator.Mode.DISABLED) // or "training: 5" would be read
-  public SiteTraining(Integer steps) {
-    this(steps, null);
   }
 }

@@ -47,32 +47,6 @@ public record TableReport(
     List<String> proposals,
     List<FileLayout> layouts,
     Boolean images) {
-  /** A report on a table that has no images. */
-  public TableReport(
-      String path,
-      int rows,
-      List<Column> columns,
-      String job,
-      Integer trainingRows,
-      Integer heldOutRows,
-      List<DataProblem> problems,
-      List<String> proposals,
-      List<FileLayout> layouts) {
-    this(path, rows, columns, job, trainingRows, heldOutRows, problems, proposals, layouts, null);
-  }
-
-  /** Without layouts. */
-  public TableReport(
-      String path,
-      int rows,
-      List<Column> columns,
-      String job,
-      Integer trainingRows,
-      Integer heldOutRows,
-      List<DataProblem> problems,
-      List<String> proposals) {
-    this(path, rows, columns, job, trainingRows, heldOutRows, problems, proposals, List.of());
-  }
 
   private static final int SHOWN_VALUES = 12;
 
@@ -93,14 +67,7 @@ public record TableReport(
       long words,
       Map<String, Long> values,
       String numberFormat,
-      List<String> missingValues) {
-
-    /** Without decisions. */
-    public Column(
-        String name, long gaps, Float least, Float most, long words, Map<String, Long> values) {
-      this(name, gaps, least, most, words, values, "", List.of());
-    }
-  }
+      List<String> missingValues) {}
 
   /**
    * Reads a site's table and looks at it.

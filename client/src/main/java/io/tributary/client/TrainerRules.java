@@ -43,18 +43,6 @@ public record TrainerRules(
     String directory,
     Boolean publicSeed) {
 
-  /** With secret seeds. */
-  public TrainerRules(
-      String program,
-      Kind kind,
-      NumericSource data,
-      List<String> command,
-      Map<String, String> environment,
-      ProcessLimits limits,
-      String directory) {
-    this(program, kind, data, command, environment, limits, directory, null);
-  }
-
   /** What computes a program. */
   public enum Kind {
     /** A DL4J network from the JSON of its configuration. */

@@ -1,6 +1,5 @@
 package io.tributary.client;
 
-import com.fasterxml.jackson.annotation.JsonAlias;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.tributary.client.internal.analysis.ExactRelease;
@@ -21,7 +20,6 @@ import io.tributary.client.internal.terms.UpdateTerms;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.TaskRefusedException;
-import io.tributary.common.algorithm.Float32Encoding;
 import io.tributary.common.algorithm.MaskFormat;
 import io.tributary.common.algorithm.UpdateEncoding;
 import io.tributary.common.config.Kinds;
@@ -118,7 +116,7 @@ public record UpdateExplanation(
     long stepsPerRound,
     String stepsOrigin,
     List<String> metrics,
-    @JsonAlias("evaluation-bytes") long evaluationExamples,
+    long evaluationExamples,
     List<Message> messages,
     List<String> staysHome,
     List<String> privacy,
@@ -129,111 +127,6 @@ public record UpdateExplanation(
     Statistics statistics,
     AnalysisExplanation analysis,
     List<String> headSums) {
-  /** Creates the explanation for a job that solves no head. */
-  public UpdateExplanation(
-      String site,
-      String job,
-      String refusal,
-      List<Tensor> tensors,
-      long updateBytes,
-      String encoding,
-      int chunkBytes,
-      long chunks,
-      List<String> transformations,
-      long exampleCount,
-      long weight,
-      long stepsPerRound,
-      String stepsOrigin,
-      List<String> metrics,
-      long evaluationExamples,
-      List<Message> messages,
-      List<String> staysHome,
-      List<String> privacy,
-      List<String> masks,
-      List<String> withheld,
-      String jobDigest,
-      String modelDigest,
-      Statistics statistics,
-      AnalysisExplanation analysis) {
-    this(
-        site,
-        job,
-        refusal,
-        tensors,
-        updateBytes,
-        encoding,
-        chunkBytes,
-        chunks,
-        transformations,
-        exampleCount,
-        weight,
-        stepsPerRound,
-        stepsOrigin,
-        metrics,
-        evaluationExamples,
-        messages,
-        staysHome,
-        privacy,
-        masks,
-        withheld,
-        jobDigest,
-        modelDigest,
-        statistics,
-        analysis,
-        null);
-  }
-
-  /** Of a job without an analysis. */
-  public UpdateExplanation(
-      String site,
-      String job,
-      String refusal,
-      List<Tensor> tensors,
-      long updateBytes,
-      String encoding,
-      int chunkBytes,
-      long chunks,
-      List<String> transformations,
-      long exampleCount,
-      long weight,
-      long stepsPerRound,
-      String stepsOrigin,
-      List<String> metrics,
-      long evaluationExamples,
-      List<Message> messages,
-      List<String> staysHome,
-      List<String> privacy,
-      List<String> masks,
-      List<String> withheld,
-      String jobDigest,
-      String modelDigest,
-      Statistics statistics) {
-    this(
-        site,
-        job,
-        refusal,
-        tensors,
-        updateBytes,
-        encoding,
-        chunkBytes,
-        chunks,
-        transformations,
-        exampleCount,
-        weight,
-        stepsPerRound,
-        stepsOrigin,
-        metrics,
-        evaluationExamples,
-        messages,
-        staysHome,
-        privacy,
-        masks,
-        withheld,
-        jobDigest,
-        modelDigest,
-        statistics,
-        null);
-  }
 
   /**
    * One tensor of an update.
@@ -591,60 +484,5 @@ public record UpdateExplanation(
   /** The explanation for people; several lines, the last one ended. */
   public String text() {
     return new ExplanationText(this).text();
-  }
-
-  /**
-   * @deprecated Kept for release b11c14c. Use the canonical constructor.
-   */
-  @Deprecated
-  public UpdateExplanation(
-      String site,
-      String job,
-      String refusal,
-      List<Tensor> tensors,
-      long updateBytes,
-      int chunkBytes,
-      long chunks,
-      List<String> transformations,
-      long exampleCount,
-      long weight,
-      long stepsPerRound,
-      String stepsOrigin,
-      List<String> metrics,
-      long evaluationBytes,
-      List<Message> messages,
-      List<String> staysHome) {
-    this(
-        site,
-        job,
-        refusal,
-        tensors,
-        updateBytes,
-        new Float32Encoding().describe(),
-        chunkBytes,
-        chunks,
-        transformations,
-        exampleCount,
-        weight,
-        stepsPerRound,
-        stepsOrigin,
-        metrics,
-        evaluationBytes,
-        messages,
-        staysHome,
-        null,
-        List.of(),
-        List.of(),
-        null,
-        null,
-        null);
-  }
-
-  /**
-   * @deprecated Kept for release b11c14c. Use {@link #evaluationExamples()}.
-   */
-  @Deprecated
-  public long evaluationBytes() {
-    return evaluationExamples;
   }
 }

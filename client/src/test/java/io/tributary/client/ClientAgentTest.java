@@ -71,8 +71,7 @@ final class ClientAgentTest {
 
   @Test
   void saysWhoStoppedAJobInPlaceOfCallingItAFailure() {
-    Farewell.Builder stopped =
-        Farewell.newBuilder().setRunId(TestJobs.RUN).setReason("stopped by its operator");
+    Farewell.Builder stopped = Farewell.newBuilder().setRunId(TestJobs.RUN).setStopped(true);
 
     assertThat(AgentEnding.after(stopped.build()).message())
         .isEqualTo("run tiny.0123abcd was stopped by the coordinator's operator");
@@ -169,16 +168,12 @@ final class ClientAgentTest {
     SiteConfig.Tls own = ours.site("north", 1).tls();
     SiteConfig site = theirs.site("north", 1);
     SiteConfig mixed =
-        new SiteConfig(
-            site.coordinator(),
-            new SiteConfig.Tls(own.certificate(), own.key(), site.tls().ca(), null),
-            site.home(),
-            site.data(),
-            null,
-            null,
-            null,
-            null,
-            null);
+        SiteConfig.builder()
+            .coordinator(site.coordinator())
+            .tls(new SiteConfig.Tls(own.certificate(), own.key(), site.tls().ca(), null))
+            .home(site.home())
+            .data(site.data())
+            .build();
 
     assertThatThrownBy(() -> ClientAgent.open(mixed, SiteUnderTest.options(trainer)))
         .isInstanceOf(UserErrorException.class)
@@ -241,16 +236,13 @@ final class ClientAgentTest {
                 trainer,
                 options -> options,
                 config ->
-                    new SiteConfig(
-                        config.coordinator(),
-                        config.tls(),
-                        config.home(),
-                        config.data(),
-                        null,
-                        new ReconnectBounds(10L, 10_000L),
-                        null,
-                        null,
-                        null))) {
+                    SiteConfig.builder()
+                        .coordinator(config.coordinator())
+                        .tls(config.tls())
+                        .home(config.home())
+                        .data(config.data())
+                        .reconnect(new ReconnectBounds(10L, 10_000L))
+                        .build())) {
       for (int i = 0; i < 6; i++) {
         FakeCoordinator.Peer peer = site.coordinator().awaitSite();
         peer.offer(FakeCoordinator.train(1, 1), job, model);

@@ -68,16 +68,12 @@ final class ClientHostTest {
     TestFederation federation = new TestFederation(directory);
     SiteConfig site = federation.site("north", 1);
     SiteConfig again =
-        new SiteConfig(
-            site.coordinator(),
-            site.tls(),
-            directory.resolve("elsewhere").toString(),
-            site.data(),
-            null,
-            null,
-            null,
-            null,
-            null);
+        SiteConfig.builder()
+            .coordinator(site.coordinator())
+            .tls(site.tls())
+            .home(directory.resolve("elsewhere").toString())
+            .data(site.data())
+            .build();
     List<Path> sameCertificate = List.of(file("a", site), file("b", again));
     assertThatThrownBy(() -> ClientHost.open(sameCertificate, options()))
         .hasMessageContaining("b.yaml")

@@ -45,16 +45,18 @@ final class ClientTasksHostileTest {
             trainer,
             options -> SiteUnderTest.options(trainer, 5_000, new SessionBounds(500, 4)),
             config ->
-                new SiteConfig(
-                    config.coordinator(),
-                    config.tls(),
-                    config.home(),
-                    config.data(),
-                    new SitePolicy(1L << 20, 1_000L),
-                    config.reconnect(),
-                    null,
-                    null,
-                    null));
+                SiteConfig.builder()
+                    .coordinator(config.coordinator())
+                    .tls(config.tls())
+                    .home(config.home())
+                    .data(config.data())
+                    .policy(
+                        SitePolicy.builder()
+                            .maxModelBytes(1L << 20)
+                            .maxStepsPerTask(1_000L)
+                            .build())
+                    .reconnect(config.reconnect())
+                    .build());
   }
 
   @AfterEach

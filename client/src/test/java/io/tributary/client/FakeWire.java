@@ -147,9 +147,4 @@ final class FakeWire implements WireConnection {
   public long bytesSent() {
     return bytesSent;
   }
-
-  @Override
-  public Executor executor() {
-    return network;
-  }
 }

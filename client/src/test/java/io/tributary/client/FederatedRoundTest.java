@@ -41,7 +41,8 @@ final class FederatedRoundTest {
 
   private final JobSpec job =
       TestJobs.job(
-          UpdateRules.DEFAULT, new LocalTraining(null, 0.01, null, null, null, null, 4, null, 20));
+          UpdateRules.DEFAULT,
+          LocalTraining.builder().learningRate(0.01).batchSize(4).steps(20).build());
 
   @Test
   @Tag("slow")

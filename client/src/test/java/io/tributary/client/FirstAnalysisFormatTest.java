@@ -5,8 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tributary.common.analysis.AnalysisFormat;
 import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.analysis.result.SurvivalCurves;
+import io.tributary.common.base.Submission;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.TaskJobs;
+import io.tributary.common.job.internal.JobYaml;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.program.AnalysisProgram;
 import io.tributary.common.store.Sha256;
@@ -27,10 +28,14 @@ class FirstAnalysisFormatTest {
       "method: kaplan-meier, time: time, event: died, grid: {step: 0.3, end: 3}, least-cell: ";
 
   private static JobSpec stored(String analysis) {
+    return stored(analysis, AnalysisFormat.V1);
+  }
+
+  private static JobSpec stored(String analysis, AnalysisFormat format) {
     return JobSpec.fromJson(
         new String(SummedSites.job(analysis).toJson(), StandardCharsets.UTF_8)
-            .replace(AnalysisFormat.V2.program(), AnalysisFormat.V1.program())
-            .replace(AnalysisFormat.V3.program(), AnalysisFormat.V1.program())
+            .replace(AnalysisFormat.V2.program(), format.program())
+            .replace(AnalysisFormat.V3.program(), format.program())
             .getBytes(StandardCharsets.UTF_8));
   }
 
@@ -63,8 +68,7 @@ class FirstAnalysisFormatTest {
   void aCurveOfFormatTwoKeepsItsDigestAndShowsOnlyTrueNumbersAtRisk(
       String grid, int shown, String digest, @TempDir Path directory) throws IOException {
     String analysis = "method: kaplan-meier, time: time, event: died, grid: " + grid;
-    AnalysisState state =
-        SummedSites.run(AnalysisProgram.forOlderSites(SummedSites.job(analysis)).orElseThrow());
+    AnalysisState state = SummedSites.run(stored(analysis, AnalysisFormat.V2));
     ModelDirectory.write(directory.resolve("state"), state.weights());
     assertThat(Sha256.hex(Files.readAllBytes(directory.resolve("state")))).isEqualTo(digest);
 
@@ -114,12 +118,14 @@ class FirstAnalysisFormatTest {
   void itsFileGoesOnWithAStoredJobButACloneGetsTheNewFormat() {
     JobSpec old = stored(CURVE + 4);
     JobSpec file = SummedSites.job(CURVE + 4);
-    assertThat(TaskJobs.continuing(old.toJson(), file)).isEqualTo(old).isNotEqualTo(file);
+    byte[] yaml = JobYaml.forReading(file).getBytes(StandardCharsets.UTF_8);
+    assertThat(old).isNotEqualTo(file);
+    assertThat(Submission.read(yaml, "the job").goesOnWith(Submission.of(old))).isTrue();
     assertThat(AnalysisProgram.inNewestFormat(old)).isEqualTo(file);
   }
 
   @Test
-  void aNewJobThatNeedsNothingNewStaysOpenToOlderSites() {
+  void aNewJobThatNeedsNothingNewHasTheFirstFormat() {
     String cox = "method: cox, time: time, event: died, covariates: [age]";
     assertThat(SummedSites.job(cox)).isEqualTo(stored(cox));
   }

@@ -7,6 +7,7 @@ import io.tributary.client.data.DataSource;
 import io.tributary.client.data.internal.tables.ListedColumns;
 import io.tributary.client.internal.home.RowSample;
 import io.tributary.client.internal.home.SumTerms;
+import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
@@ -141,10 +142,10 @@ final class NamedDatasetsTest extends AskedSite {
     train(privateJob("a", "dataset: small"), 1);
     assertThat(ask(privateJob("b", "dataset: large"))).contains("REFUSES", "budget");
     train(privateJob("c", "dataset: own"), 1);
-    assertThat(PrivacyAccount.read(config).statement("own").runs())
-        .extracting(PrivacyAccount.Entry::run)
+    assertThat(SpendAccount.read(config).statement("own").runs())
+        .extracting(SpendAccount.Entry::run)
         .containsExactly("c.0123abcd");
-    assertThat(PrivacyAccount.read(read(site.replace("own", "new"))).statement("new").runs())
+    assertThat(SpendAccount.read(read(site.replace("own", "new"))).statement("new").runs())
         .hasSize(1);
   }
 
@@ -159,10 +160,10 @@ final class NamedDatasetsTest extends AskedSite {
     start("data: large.csv\ndatasets: {other: nearly.csv}");
     peer.expect(MessageCase.LOG_REQUEST);
     train(privateJob("b", ""), 1);
-    assertThat(PrivacyAccount.read(read(moved.formatted("small.csv"))).statement("own").runs())
-        .extracting(PrivacyAccount.Entry::run)
+    assertThat(SpendAccount.read(read(moved.formatted("small.csv"))).statement("own").runs())
+        .extracting(SpendAccount.Entry::run)
         .containsExactly("a.0123abcd");
-    assertThat(PrivacyAccount.read(read(moved.formatted("large.csv"))).statement("own").runs())
+    assertThat(SpendAccount.read(read(moved.formatted("large.csv"))).statement("own").runs())
         .hasSize(2);
   }
 
@@ -218,7 +219,7 @@ final class NamedDatasetsTest extends AskedSite {
     start(
         "data: small.csv\ndatasets: {own: {path: large.csv, privacy: {epsilon: 9, delta: 1.0e-5}}}");
     train(privateJob("a", "dataset: own"), 1);
-    double spent = PrivacyAccount.read(config).statement("own").spent();
+    double spent = SpendAccount.read(config).statement("own").spent();
     assertThat(spent).isGreaterThan(1);
     assertThat(agent.page(config).sheet(null).toString())
         .contains(

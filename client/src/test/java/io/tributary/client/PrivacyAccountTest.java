@@ -318,7 +318,7 @@ class PrivacyAccountTest {
     assertThatThrownBy(this::start).hasMessageContaining("spend is missing");
     Files.writeString(home.resolve("layout"), "tributary-site-2\n");
     start();
-    assertThat(home.resolve("layout")).hasContent("tributary-site-3");
+    assertThat(home.resolve("layout")).hasContent("tributary-site-7");
   }
 
   @Test

@@ -33,7 +33,8 @@ import org.junit.jupiter.api.io.TempDir;
 final class ReceiptAuditTest {
   private static final Digest UPDATE = Statements.digest("update");
   private static final LogEntry.Folded OTHER =
-      new LogEntry.Folded("ffffffffffffffffffffffffffffffff", Statements.digest("other"), 7);
+      new LogEntry.Folded(
+          "ffffffffffffffffffffffffffffffff", Statements.digest("other"), 7, Optional.empty());
 
   @TempDir private Path directory;
 
@@ -74,7 +75,7 @@ final class ReceiptAuditTest {
   }
 
   private static LogEntry.Folded own(Digest update, long weight) {
-    return new LogEntry.Folded(Statements.PSEUDONYM, update, weight);
+    return new LogEntry.Folded(Statements.PSEUDONYM, update, weight, Optional.empty());
   }
 
   private Finding only() throws IOException {

@@ -2,6 +2,7 @@ package io.tributary.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.v1.Envelope;
@@ -84,7 +85,7 @@ final class SiteAnswersTest extends AskedSite {
         Envelope.newBuilder()
             .setLogEntries(LogEntries.newBuilder().setRunId(run(first)).setEnded(true)));
     catalogue();
-    assertThat(PrivacyAccount.read(config).statement().runs().get(0).underWay()).isFalse();
+    assertThat(SpendAccount.read(config).statement().runs().get(0).underWay()).isFalse();
   }
 
   @Test
@@ -95,14 +96,14 @@ final class SiteAnswersTest extends AskedSite {
     Farewell.Builder end = Farewell.newBuilder().setRunId(run(first));
     peer.send(Envelope.newBuilder().setFarewell(end.setMayResume(true)));
     assertThat(ask(privateJob("second", ""))).contains("REFUSES", "budget");
-    assertThat(PrivacyAccount.read(config).statement().runs().get(0).underWay()).isTrue();
+    assertThat(SpendAccount.read(config).statement().runs().get(0).underWay()).isTrue();
 
     start(BUDGET);
     peer.expect(Envelope.MessageCase.LOG_REQUEST);
     assertThat(ask(first)).isEqualTo("AGREES");
     peer.send(Envelope.newBuilder().setFarewell(end.setMayResume(false)));
     catalogue();
-    assertThat(PrivacyAccount.read(config).statement().runs().get(0).underWay()).isFalse();
+    assertThat(SpendAccount.read(config).statement().runs().get(0).underWay()).isFalse();
   }
 
   @Test

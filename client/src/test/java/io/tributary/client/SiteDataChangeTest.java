@@ -69,7 +69,7 @@ final class SiteDataChangeTest {
     table = directory.resolve("mails.csv");
     write(40, "");
     DataSource source =
-        new DataSource(table.toString(), null, List.of("body"), "kind", null, null, null, null);
+        DataSource.builder().path(table.toString()).text(List.of("body")).label("kind").build();
     ModelTrainer trainer = ModelTrainer.watching(source, null, new TrainingEngine(), true);
     try (LogCapture log = new LogCapture("io.tributary.client.data");
         SiteUnderTest site = new SiteUnderTest(directory, trainer)) {

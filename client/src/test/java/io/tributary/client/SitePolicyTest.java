@@ -19,6 +19,7 @@ import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.TaskControl;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.policy.FileDigests;
 import io.tributary.common.store.Sha256;
@@ -141,7 +142,7 @@ class SitePolicyTest {
             new UpdateTerms(job, null, WireLimits.DEFAULT),
             null,
             null,
-            false);
+            Stage.training(FakeCoordinator.train(1, 1).round()));
     Callable<String> fortyMinutes =
         () ->
             new JobMeter(
@@ -217,7 +218,8 @@ class SitePolicyTest {
         new FakeTrainer() {
           @Override
           public SiteCheck check(JobSpec job, Consumer<LocalPlan> policy) {
-            return new SiteCheck(139L, List.of("age"), Map.of("disease", 161L), List.of(), "no");
+            return new SiteCheck(
+                139L, List.of("age"), Map.of("disease", 161L), List.of(), "no", Map.of(), Map.of());
           }
         };
     Function<String, SiteCheck> answer =
@@ -228,7 +230,8 @@ class SitePolicyTest {
     assertThat(answer.apply("least-cell: 10")).isEqualTo(counting.check(job, any -> {}));
     for (String bound : List.of("statistics: false", "metrics: []")) {
       assertThat(answer.apply(bound))
-          .isEqualTo(new SiteCheck(null, List.of("age"), Map.of(), List.of(), "no"));
+          .isEqualTo(
+              new SiteCheck(null, List.of("age"), Map.of(), List.of(), "no", Map.of(), Map.of()));
     }
   }
 

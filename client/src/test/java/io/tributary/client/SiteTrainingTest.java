@@ -15,16 +15,16 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class SiteTrainingTest {
   /** One epoch, or what a site chooses within the range; with something in every other part. */
   static LocalTraining local(SiteSteps range) {
-    return new LocalTraining(
-            LocalTraining.Optimizer.SGD,
-            0.1,
-            0.05,
-            LocalTraining.Schedule.LINEAR,
-            0.02,
-            0.5,
-            4,
-            1,
-            null)
+    return LocalTraining.builder()
+        .optimizer(LocalTraining.Optimizer.SGD)
+        .learningRate(0.1)
+        .finalLearningRate(0.05)
+        .learningRateSchedule(LocalTraining.Schedule.LINEAR)
+        .weightDecay(0.02)
+        .gradientClippingNorm(0.5)
+        .batchSize(4)
+        .epochs(1)
+        .build()
         .withProximalMu(0.3)
         .withSiteSteps(range);
   }
@@ -44,16 +44,16 @@ final class SiteTrainingTest {
         .isEqualTo(
             TestJobs.job()
                 .withLocal(
-                    new LocalTraining(
-                            LocalTraining.Optimizer.SGD,
-                            0.1,
-                            0.05,
-                            LocalTraining.Schedule.LINEAR,
-                            0.02,
-                            0.5,
-                            4,
-                            null,
-                            steps)
+                    LocalTraining.builder()
+                        .optimizer(LocalTraining.Optimizer.SGD)
+                        .learningRate(0.1)
+                        .finalLearningRate(0.05)
+                        .learningRateSchedule(LocalTraining.Schedule.LINEAR)
+                        .weightDecay(0.02)
+                        .gradientClippingNorm(0.5)
+                        .batchSize(4)
+                        .steps(steps)
+                        .build()
                         .withProximalMu(0.3)
                         .withSiteSteps(range)));
   }

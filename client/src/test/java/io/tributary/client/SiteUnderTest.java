@@ -1,6 +1,7 @@
 package io.tributary.client;
 
 import io.tributary.client.train.LocalTrainer;
+import io.tributary.common.receipts.CertifiedVerifier;
 import io.tributary.common.store.CrashPoint;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -42,8 +43,11 @@ final class SiteUnderTest implements AutoCloseable {
         ignored -> trainer,
         TestJobs.LIMITS,
         Clock.systemUTC(),
+        0,
         cancelMillis,
         bounds,
+        AgentOptions.standard().software(),
+        CertifiedVerifier::new,
         CrashPoint.NONE);
   }
 

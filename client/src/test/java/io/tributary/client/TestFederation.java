@@ -98,20 +98,18 @@ public final class TestFederation {
   /** The files of a site and a configuration that names them. */
   SiteConfig site(String name, int port) {
     X509Bundle issued = issueSite(name);
-    return new SiteConfig(
-        new SiteConfig.Coordinator("127.0.0.1", port, null),
-        new SiteConfig.Tls(
-            write(name + ".pem", issued.getCertificatePEM()).toString(),
-            write(name + "-key.pem", issued.getPrivateKeyPEM()).toString(),
-            write("ca.pem", root.getCertificatePEM()).toString(),
-            null),
-        directory.resolve("home-" + name).toString(),
-        DataSource.of(directory.resolve("data-" + name).toString()),
-        null,
-        new ReconnectBounds(10L, 50L),
-        null,
-        null,
-        null);
+    return SiteConfig.builder()
+        .coordinator(new SiteConfig.Coordinator("127.0.0.1", port, null))
+        .tls(
+            new SiteConfig.Tls(
+                write(name + ".pem", issued.getCertificatePEM()).toString(),
+                write(name + "-key.pem", issued.getPrivateKeyPEM()).toString(),
+                write("ca.pem", root.getCertificatePEM()).toString(),
+                null))
+        .home(directory.resolve("home-" + name).toString())
+        .data(DataSource.of(directory.resolve("data-" + name).toString()))
+        .reconnect(new ReconnectBounds(10L, 50L))
+        .build();
   }
 
   private X509Bundle issueSite(String name) {

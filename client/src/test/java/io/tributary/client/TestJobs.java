@@ -33,20 +33,29 @@ public final class TestJobs {
   }
 
   public static JobSpec job(UpdateRules update) {
-    return job(update, new LocalTraining(null, 0.003, null, null, null, null, 4, null, 5));
+    return job(update, LocalTraining.builder().learningRate(0.003).batchSize(4).steps(5).build());
   }
 
   static JobSpec job(UpdateRules update, LocalTraining local) {
-    return new JobSpec(
-        JOB,
-        7L,
-        3,
-        Objective.LANGUAGE_MODEL,
-        new ModelSpec(null, 256, 8, 1, 2, 16, 8),
-        DataRules.DEFAULT,
-        local,
-        new RoundRules(2, null, null, null, null, null, null, null),
-        update);
+    return JobSpec.builder()
+        .name(JOB)
+        .seed(7L)
+        .rounds(3)
+        .objective(Objective.LANGUAGE_MODEL)
+        .model(
+            ModelSpec.builder()
+                .vocabularySize(256)
+                .width(8)
+                .layers(1)
+                .heads(2)
+                .feedForwardWidth(16)
+                .contextLength(8)
+                .build())
+        .data(DataRules.DEFAULT)
+        .local(local)
+        .round(new RoundRules(2, null, null, null, null, null, null, null))
+        .update(update)
+        .build();
   }
 
   public static Layout layout() {

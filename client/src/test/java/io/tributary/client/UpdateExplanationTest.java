@@ -152,13 +152,17 @@ final class UpdateExplanationTest {
   @Test
   void saysWhenThePolicyRefuses() {
     UpdateExplanation explanation =
-        explain(new SitePolicy(null, 4L), new FakeTrainer(), TestJobs.job(), WireLimits.DEFAULT);
+        explain(
+            SitePolicy.builder().maxStepsPerTask(4L).build(),
+            new FakeTrainer(),
+            TestJobs.job(),
+            WireLimits.DEFAULT);
 
     assertThat(explanation.text()).contains("Nothing: this site refuses the job");
     assertThatThrownBy(
             () ->
                 explain(
-                    new SitePolicy(100L, null),
+                    SitePolicy.builder().maxModelBytes(100L).build(),
                     new FakeTrainer(),
                     TestJobs.job(),
                     WireLimits.DEFAULT))

@@ -8,21 +8,14 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.analysis.result.TableOne.Part;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.base.CachedStarts;
+import io.tributary.common.base.ReadJobs;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.exchange.Exchanges;
-import io.tributary.common.head.NoisyVersion;
 import io.tributary.common.history.Histories;
-import io.tributary.common.history.HistoryFile;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.internal.keys.JobKeys;
-import io.tributary.common.model.BaseModel;
-import io.tributary.common.older.KnownFallbacks;
-import io.tributary.common.older.OlderTables;
 import io.tributary.common.page.PageServer;
-import io.tributary.common.program.AnalysisProgram;
 import io.tributary.common.store.Json;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.tls.TlsContexts;
@@ -34,7 +27,6 @@ import io.tributary.common.wire.SiteCheck;
 import io.tributary.coordinator.internal.housekeeping.JobFetch;
 import io.tributary.coordinator.internal.housekeeping.ModelSource;
 import io.tributary.coordinator.job.JobStatus;
-import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.store.HomeBases;
 import io.tributary.coordinator.store.ModelUploads;
@@ -52,20 +44,15 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
-import java.util.Arrays;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
-import java.util.function.Supplier;
 import java.util.regex.Pattern;
-import org.slf4j.LoggerFactory;
 
 /**
  * Asks a running coordinator through its admin API, found by its home or its address: {@code
@@ -83,14 +70,12 @@ public final class AdminClient implements JobReader {
   private static final Duration SUBMISSION_PATIENCE = Duration.ofMinutes(2);
 
   private static final String FORBIDDEN = " (status 403)";
-  private static final String NO_FALLBACKS = "the coordinator keeps no fallbacks";
-  private static final String NO_HISTORIES = "the coordinator keeps no histories";
   private static final byte[] NOTHING = {};
 
   /** Posting these twice does no harm. A piece of an upload names its place. */
   private static final Pattern REPEATABLE =
       Pattern.compile(
-          "/v1/(check|plan|choice|histories|links|models|(bases|weights)(/.*)?|jobs/[^/]+/(fetch|files/.*))");
+          "/v1/(check|plan|histories|links|models|(bases|weights)(/.*)?|jobs/[^/]+/(fetch|files/.*))");
 
   private final Path home; // on another machine: the person's directory
   private final RemoteAdmin remote; // null on this machine
@@ -128,11 +113,6 @@ public final class AdminClient implements JobReader {
     return as(get("/v1/status"), JobStatus.class);
   }
 
-  /** Returns {@code GET /v1/rounds}. */
-  public List<RoundRecord> rounds() {
-    return List.of(as(get("/v1/rounds"), RoundRecord[].class));
-  }
-
   /** A link that signs this person's browser in to the page. Only with a certificate. */
   public String pageLink() {
     return post("/v1/links", NOTHING).asText();
@@ -150,19 +130,7 @@ public final class AdminClient implements JobReader {
 
   /** The same; {@code uploaded} hears how many bytes of the base model have arrived. */
   public JobView submit(JobSpec job, LongConsumer uploaded) {
-    return submit(KnownFallbacks.of(job), uploaded);
-  }
-
-  /**
-   * The same with fallbacks: if a site is too old for the job, the first that all sites can do
-   * runs.
-   *
-   * @param openKeys those of {@code round.cohort} and {@code round.quorum} that the coordinator
-   *     sets by the sites that accept the job
-   */
-  public JobView submit(
-      JobSpec job, List<JobSpec> fallbacks, Set<String> openKeys, LongConsumer uploaded) {
-    return submit(new Submission(job, fallbacks, openKeys), uploaded);
+    return submit(ReadJobs.submissionOf(job), uploaded);
   }
 
   /** The same for a body of {@code POST /v1/jobs}, which can hold the job's stated keys. */
@@ -176,205 +144,29 @@ public final class AdminClient implements JobReader {
       ModelUploads uploads =
           new ModelUploads((path, body) -> as(post(path, body), HomeBases.Upload.class));
       CachedStarts.find(job).ifPresent(uploads::sendStart);
-      for (BaseModel base : submission.bases()) {
-        uploads.sendBase(base, uploaded);
-        Histories.ofBase(base).ifPresent(this::upload);
-      }
+      uploads.sendBase(job.model().base(), uploaded);
+      Histories.ofBase(job.model().base()).ifPresent(file -> post("/v1/histories", file.bytes()));
     }
 
     return new RepeatedSubmission(SUBMISSION_PATIENCE, Duration.ofSeconds(1))
-        .submit(job.name(), this::jobs, () -> as(offer("/v1/jobs", submission), JobView.class));
-  }
-
-  /** An older coordinator takes no fallbacks, so it gets the first job that it can read. */
-  private JsonNode offer(String path, Submission submission) {
-    Iterator<JobSpec> plain = submission.choices().iterator();
-    byte[] body = submission.toJson();
-    JobSpec sent = submission.job();
-    while (true) {
-      try {
-        JsonNode answer = post(path, body);
-        if (!sent.equals(submission.job())) {
-          warnOfEarlierDefaults(submission, sent);
-        }
-        return answer;
-      } catch (UserErrorException e) {
-        if (OlderTables.needVersion4(sent)
-            && e.getMessage().matches("(?s).*(unknown key |patient-ids|data is stated).*")) {
-          Submission older = OlderTables.inVersion3(submission).orElseThrow(() -> e);
-          warnOfEarlierDefaults(submission, older.job());
-          return offer(path, older);
-        }
-        if (OlderTables.hasLink(sent)
-            && e.getMessage().matches("(?s).*(unknown key |local\\.head).*")) {
-          Submission older = OlderTables.withoutLink(submission).orElseThrow(() -> e);
-          LoggerFactory.getLogger(AdminClient.class)
-              .warn(
-                  "The job runs without data.label.link, and may predict below zero, because the coordinator is of an older release.");
-          return offer(path, older);
-        }
-        if (Exchanges.noisyVersion(sent) == NoisyVersion.SECOND
-            && e.getMessage().matches("(?s).*(unknown key |local\\.head).*")) {
-          List<JobSpec> older =
-              submission.fallbacks().stream()
-                  .filter(
-                      job ->
-                          Exchanges.noisyVersion(job) == NoisyVersion.FIRST
-                              && !Exchanges.shareNoise(job))
-                  .toList();
-          if (!older.isEmpty()) {
-            warnOfEarlierDefaults(submission, older.get(0));
-            return offer(
-                path,
-                new Submission(older.get(0), older, submission.openKeys(), submission.stated()));
-          }
-        }
-        if (sent.data().features() != null
-            && e.getMessage()
-                .matches(
-                    "(?s).*(unknown key |local\\.head.*(noisy|continued)|a job with a base model[:,]).*")) {
-          // An older coordinator takes no fallbacks for a table, and would drop local.head in
-          // silence.
-          JobSpec oldest = submission.choices().get(submission.fallbacks().size());
-          if (OlderTables.lack(oldest) || Arrays.equals(body, oldest.toJson())) {
-            throw e;
-          }
-          sent = oldest;
-          body = sent.toJson();
-          continue;
-        }
-        if (sent.analysis() != null && e.getMessage().contains("unknown key ")) {
-          JobSpec trees = sent;
-          sent =
-              AnalysisProgram.forOlderSites(trees)
-                  .filter(older -> !older.analysis().equals(trees.analysis()))
-                  .orElse(sent);
-          if (!sent.equals(trees)) {
-            body = sent.toJson();
-            continue;
-          }
-        }
-        if (Exchanges.areNoisy(sent)
-            && e.getMessage().contains("local.head")
-            && e.getMessage().contains("noisy")) {
-          List<JobSpec> older =
-              submission.choices().stream().filter(job -> !Exchanges.areNoisy(job)).toList();
-          if (!older.isEmpty()) {
-            LoggerFactory.getLogger(AdminClient.class)
-                .warn(
-                    "The job trains its head by DP-SGD, which is weaker, because the coordinator is of an older release.");
-            return offer(path, new Submission(older.get(0), older, submission.openKeys()));
-          }
-        }
-        boolean tooNew =
-            e.getMessage().contains("unknown key ")
-                || (e.getMessage().contains("local.head") && e.getMessage().contains("continued"));
-        if (submission.isPlain() || !plain.hasNext() || !tooNew) {
-          throw e;
-        }
-        if (Exchanges.needSecondVersion(sent)) { // it would drop local.head in silence
-          LoggerFactory.getLogger(AdminClient.class)
-              .warn(
-                  "The job {}, because the coordinator is of an older release.",
-                  Exchanges.continueHead(sent)
-                      ? "may forget the classes without new records"
-                      : "trains its head, which is weaker");
-          List<JobSpec> older =
-              submission.fallbacks().stream()
-                  .filter(job -> !Exchanges.needSecondVersion(job))
-                  .toList();
-          return offer(
-              path,
-              new Submission(
-                  older.isEmpty() ? Exchanges.without(sent) : older.get(0),
-                  older,
-                  submission.openKeys()));
-        }
-        if (submission.stated().isPresent()) {
-          return offer(path, submission.withoutStatedKeys());
-        }
-        sent = plain.next();
-        body = sent.toJson();
-      }
-    }
-  }
-
-  private static void warnOfEarlierDefaults(Submission submission, JobSpec sent) {
-    LoggerFactory.getLogger(AdminClient.class)
-        .warn(
-            "The job takes earlier defaults for {}, because the coordinator is of an older release.{}",
-            String.join(", ", submission.changedKeys(sent)),
-            Exchanges.shareNoise(submission.job()) ? " Each site adds its whole noise." : "");
-  }
-
-  /** The fallbacks of a job that are older than what it runs with. */
-  public List<JobSpec> fallbacks(String name) {
-    return submission(name).fallbacks();
-  }
-
-  /** The keys that a job has left to the coordinator. */
-  public Set<String> openKeys(String name) {
-    return submission(name).openKeys();
-  }
-
-  private Submission submission(String name) {
-    return unlessOlder(() -> get(path(name) + "/fallbacks"))
-        .map(
-            json ->
-                Submission.read(json.toString().getBytes(StandardCharsets.UTF_8), "job " + name))
-        .orElseGet(() -> new Submission(spec(name), List.of()));
+        .submit(
+            job.name(), this::jobs, () -> as(post("/v1/jobs", submission.toJson()), JobView.class));
   }
 
   @Override
   public Optional<String> stated(String name) {
-    return unlessOlder(() -> get(path(name) + "/stated"))
-        .map(json -> json.path("stated").textValue());
+    return Optional.ofNullable(get(path(name) + "/stated").path("stated").textValue());
   }
 
   @Override
   public List<String> sentLabels(String name) {
     try {
-      return unlessOlder(() -> get(path(name) + "/drafts"))
-          .map(json -> List.of(as(json.path("labels"), String[].class)))
-          .orElse(List.of());
+      return List.of(as(get(path(name) + "/drafts").path("labels"), String[].class));
     } catch (UserErrorException e) {
       if (e.getMessage().endsWith(FORBIDDEN)) {
         return List.of(); // others than operators may still print a clone
       }
       throw e;
-    }
-  }
-
-  /**
-   * Returns the job or fallback that the sites' releases allow now; empty from an older
-   * coordinator.
-   */
-  public Optional<JobSpec> choice(JobSpec job, List<JobSpec> fallbacks) {
-    return unlessOlder(() -> post("/v1/choice", new Submission(job, fallbacks).toJson()))
-        .map(json -> JobKeys.job(json, "the chosen job"));
-  }
-
-  private static Optional<JsonNode> unlessOlder(Supplier<JsonNode> request) {
-    try {
-      return Optional.of(request.get());
-    } catch (UserErrorException e) {
-      if (e.getMessage().equals(NO_FALLBACKS)) {
-        return Optional.empty();
-      }
-      throw e;
-    }
-  }
-
-  private void upload(HistoryFile ofBase) {
-    try {
-      post("/v1/histories", ofBase.bytes());
-    } catch (UserErrorException e) {
-      if (!e.getMessage().equals(NO_HISTORIES)) {
-        throw e;
-      }
-      LoggerFactory.getLogger(AdminClient.class)
-          .warn(
-              "The coordinator is of an older release, so the model will lack the history of its base.");
     }
   }
 
@@ -396,14 +188,7 @@ public final class AdminClient implements JobReader {
 
   @Override
   public Map<String, Object> history(String name) {
-    try {
-      return Json.fields(get(path(name) + "/history"));
-    } catch (UserErrorException e) {
-      if (e.getMessage().equals(NO_HISTORIES)) {
-        return Map.of();
-      }
-      throw e;
-    }
+    return Json.fields(get(path(name) + "/history"));
   }
 
   @Override
@@ -413,32 +198,24 @@ public final class AdminClient implements JobReader {
 
   /** Asks every connected site whether it could take part in a job. */
   public SortedMap<String, SiteCheck> check(JobSpec job) {
-    Submission known = KnownFallbacks.of(job);
-    return check(job, known.fallbacks(), known.openKeys());
-  }
-
-  /** The same for the job or fallback that would run now. */
-  public SortedMap<String, SiteCheck> check(
-      JobSpec job, List<JobSpec> fallbacks, Set<String> openKeys) {
     SortedMap<String, SiteCheck> answers = new TreeMap<>();
-    offer(CHECK, new Submission(job, fallbacks, openKeys))
+    post(CHECK, ReadJobs.submissionOf(job).toJson())
         .properties()
         .forEach(site -> answers.put(site.getKey(), as(site.getValue(), SiteCheck.class)));
     return answers;
   }
 
   /**
-   * Returns {@code POST /v1/plan} for a body of {@link #submitBody}; empty from an older
-   * coordinator.
+   * Returns {@code POST /v1/plan} for a body of {@link #submitBody}.
    *
    * @param asksStewards whether stewards who have not decided get the planned job, as in a check
    */
   public Map<String, Object> plan(byte[] body, boolean asksStewards) {
-    Optional<JsonNode> plan = unlessOlder(() -> post(PLAN, body));
-    if (asksStewards && plan.filter(json -> json.path("awaitsSteward").asBoolean()).isPresent()) {
+    JsonNode plan = post(PLAN, body);
+    if (asksStewards && plan.path("awaitsSteward").asBoolean()) {
       post(CHECK, body);
     }
-    return plan.map(Json::fields).orElse(Map.of());
+    return Json.fields(plan);
   }
 
   /** Holds a job back. */
@@ -542,7 +319,7 @@ public final class AdminClient implements JobReader {
               method, path, content, method.equals("GET") || REPEATABLE.matcher(path).matches());
       JsonNode body = Json.MAPPER.readTree(answer.body());
       if (answer.code() / 100 != 2) {
-        throw said(path, answer.code(), body);
+        throw said(answer.code(), body);
       }
       return body;
     } catch (IOException e) {
@@ -576,7 +353,7 @@ public final class AdminClient implements JobReader {
       try (InputStream answer = code / 100 == 2 ? http.getInputStream() : http.getErrorStream()) {
         JsonNode body = Json.MAPPER.readTree(answer == null ? NOTHING : answer.readAllBytes());
         if (code / 100 != 2) {
-          throw said(path, code, body);
+          throw said(code, body);
         }
         if (body.isMissingNode()) { // the JDK takes a closed connection for the body's end
           throw new EOFException("its answer broke off");
@@ -600,23 +377,9 @@ public final class AdminClient implements JobReader {
     }
   }
 
-  private static UserErrorException said(String path, int code, JsonNode body) {
+  private static UserErrorException said(int code, JsonNode body) {
     String message = body.path("error").asText();
-    if ((code == 404 && path.equals("/v1/bases")) || message.contains("unknown key model.base")) {
-      return failed("the coordinator must upgrade Tributary: it does not know model.from");
-    } else if (code == 404 && path.equals("/v1/models")) {
-      return failed(ModelUploads.NO_MODELS);
-    } else if (code == 404 && path.equals("/v1/links")) {
-      return failed("the coordinator must upgrade Tributary: it makes no links for other machines");
-    } else if (code == 404 && path.matches("/v1/jobs/[^/]+/(fetch|delete)")) {
-      return failed(
-          "the coordinator must upgrade Tributary: it can neither send nor delete a job's files");
-    } else if (code == 404
-        && path.matches("/v1/(choice|plan|jobs/[^/]+/(fallbacks|stated|drafts))")) {
-      return failed(NO_FALLBACKS);
-    } else if (code == 404 && path.matches("/v1/(histories|jobs/[^/]+/history)")) {
-      return failed(NO_HISTORIES);
-    } else if (code == 400 && message.contains("unknown key ")) { // this version has read the job
+    if (code == 400 && message.contains("unknown key ")) { // this version has read the job
       return failed("the coordinator must upgrade Tributary, for it answers: " + message);
     }
     for (UserErrorException.Kind kind : UserErrorException.Kind.values()) {

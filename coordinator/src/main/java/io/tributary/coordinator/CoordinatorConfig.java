@@ -60,34 +60,9 @@ public record CoordinatorConfig(
     listen = listen == null ? new Listen(null, null) : listen;
     required("home", home);
     required("tls", tls);
-    admin = admin == null ? new Admin(null) : admin;
+    admin = admin == null ? new Admin(null, null, null) : admin;
     limits = limits == null ? Limits.DEFAULT : limits;
     spool = spool == null ? Spool.DEFAULT : spool;
-  }
-
-  /** Without an ingress. */
-  public CoordinatorConfig(
-      Listen listen,
-      String home,
-      TlsFiles tls,
-      Admin admin,
-      Limits limits,
-      Spool spool,
-      EventCommand onEvent,
-      String syslog) {
-    this(listen, home, tls, admin, limits, spool, onEvent, syslog, null);
-  }
-
-  /**
-   * Without a command for events, and without syslog.
-   *
-   * @deprecated state {@code onEvent} and {@code syslog} too
-   */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public CoordinatorConfig(
-      Listen listen, String home, TlsFiles tls, Admin admin, Limits limits, Spool spool) {
-    this(listen, home, tls, admin, limits, spool, null, null);
   }
 
   /**
@@ -192,23 +167,6 @@ public record CoordinatorConfig(
       }
     }
 
-    /**
-     * Allows any key exchange.
-     *
-     * @deprecated state {@code requirePostQuantum} too
-     */
-    @Deprecated
-    @SuppressWarnings("InlineMeSuggester")
-    public TlsFiles(
-        String directory,
-        String certificate,
-        String key,
-        String ca,
-        String receiptsCertificate,
-        String receiptsKey) {
-      this(directory, certificate, key, ca, receiptsCertificate, receiptsKey, null);
-    }
-
     /** What they prove of the coordinator, or of its receipt signer. */
     TlsMaterial load(CertificateRole role, Clock clock) {
       return role == CertificateRole.RECEIPTS
@@ -272,15 +230,6 @@ public record CoordinatorConfig(
    * @param signOn single sign-on at the page; or null
    */
   public record Admin(Integer port, HttpsConfig https, SignOnConfig signOn) {
-    /** Without single sign-on. */
-    public Admin(Integer port, HttpsConfig https) {
-      this(port, https, null);
-    }
-
-    /** On loopback only. */
-    public Admin(Integer port) {
-      this(port, null);
-    }
 
     Admin resolvedAgainst(Path directory) {
       return new Admin(
@@ -400,11 +349,6 @@ public record CoordinatorConfig(
     /** Erased with their round, not encrypted. */
     public static final Spool DEFAULT = new Spool(null, null, null);
 
-    /** Not encrypted. */
-    public Spool(Boolean keep) {
-      this(keep, null, null);
-    }
-
     /** Fills defaults and checks that a key is stated exactly when one is needed. */
     public Spool {
       keep = keep != null && keep;
@@ -432,7 +376,7 @@ public record CoordinatorConfig(
         .listen(new Listen("127.0.0.1", 0))
         .home(home.toString())
         .tls(TlsFiles.in(certificates.toString()))
-        .admin(new Admin(0))
+        .admin(new Admin(0, null, null))
         .build();
   }
 

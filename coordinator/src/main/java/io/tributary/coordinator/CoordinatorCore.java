@@ -94,33 +94,7 @@ public final class CoordinatorCore {
       Optional<SiteVerifier> siteVerifier,
       Optional<RemoteSum> remote,
       Optional<TestData> test,
-      Optional<FoldHook> foldHook) {
-    /** Without a hook. */
-    public Ports(
-        Executor owner,
-        Timer timer,
-        Executor disk,
-        Clock clock,
-        ReceiptSigner signer,
-        CrashPoint crash,
-        RandomGenerator random,
-        Optional<SiteVerifier> siteVerifier,
-        Optional<RemoteSum> remote,
-        Optional<TestData> test) {
-      this(
-          owner,
-          timer,
-          disk,
-          clock,
-          signer,
-          crash,
-          random,
-          siteVerifier,
-          remote,
-          test,
-          Optional.empty());
-    }
-  }
+      Optional<FoldHook> foldHook) {}
 
   /**
    * What deployments may choose.
@@ -150,40 +124,6 @@ public final class CoordinatorCore {
             SpoolEncryption.NONE,
             false,
             () -> Long.MAX_VALUE);
-
-    /** With spools that are not encrypted. */
-    public Options(
-        int maxRunningJobs,
-        int maxQueuedJobs,
-        boolean keepSpools,
-        boolean discardDamaged,
-        LongSupplier usableDiskBytes) {
-      this(
-          maxRunningJobs,
-          maxQueuedJobs,
-          keepSpools,
-          SpoolEncryption.NONE,
-          discardDamaged,
-          usableDiskBytes);
-    }
-
-    /** The same with another number of jobs side by side. */
-    public Options withMaxRunningJobs(int jobs) {
-      return new Options(
-          jobs, maxQueuedJobs, keepSpools, encryption, discardDamaged, usableDiskBytes);
-    }
-
-    /** The same, keeping the spools of published rounds or not. */
-    public Options withKeepSpools(boolean keep) {
-      return new Options(
-          maxRunningJobs, maxQueuedJobs, keep, encryption, discardDamaged, usableDiskBytes);
-    }
-
-    /** The same with spools enciphered this way. */
-    public Options withEncryption(SpoolEncryption other) {
-      return new Options(
-          maxRunningJobs, maxQueuedJobs, keepSpools, other, discardDamaged, usableDiskBytes);
-    }
   }
 
   /**
@@ -211,7 +151,7 @@ public final class CoordinatorCore {
     EjectedSites ejected = new EjectedSites(home);
     connected = new ConnectedSites(ejected);
     ClosedJobs closed = new ClosedJobs(ledger, limits, connected, new DeletedJobs(home));
-    membership = new Membership(ledger, ejected);
+    membership = new Membership(home, ledger, ejected);
     jobs =
         new ServedJobs(home, ledger, limits, pace, options, ports, connected, closed, membership);
     sites = new Sites(ports.owner(), ports.timer(), connected, jobs, closed, ejected, ledger);

@@ -1,18 +1,16 @@
 package io.tributary.coordinator;
 
+import io.tributary.common.base.ReadJobs;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.older.KnownFallbacks;
 import io.tributary.common.time.Durations;
 import io.tributary.coordinator.internal.scheduling.FatalErrors;
 import io.tributary.coordinator.internal.scheduling.Membership;
 import io.tributary.coordinator.internal.scheduling.ServedJobs;
 import io.tributary.coordinator.job.JobSummary;
 import java.time.Clock;
-import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
@@ -49,24 +47,7 @@ public final class CoordinatorProcess {
       Optional<JobSpec> job,
       Clock clock,
       Consumer<CoordinatorServer> started) {
-    return serve(config, options, job.map(KnownFallbacks::of), clock, started);
-  }
-
-  /** The same with the job's fallbacks, as in {@link Jobs#submit(JobSpec, List, Set, String)}. */
-  public static Optional<JobSummary> run(
-      CoordinatorConfig config,
-      CoordinatorServer.StartOptions options,
-      Optional<JobSpec> job,
-      List<JobSpec> fallbacks,
-      Set<String> openKeys,
-      Clock clock,
-      Consumer<CoordinatorServer> started) {
-    return serve(
-        config,
-        options,
-        job.map(spec -> new Submission(spec, fallbacks, openKeys)),
-        clock,
-        started);
+    return serve(config, options, job.map(ReadJobs::submissionOf), clock, started);
   }
 
   /** The same for a body of {@code POST /v1/jobs}, which can hold the job's stated keys. */

@@ -161,6 +161,7 @@ public final class CoordinatorServer implements AutoCloseable {
                   new SecureRandom(),
                   Optional.of(new SiteCertificates(own.root())),
                   Optional.empty(),
+                  Optional.empty(),
                   Optional.empty()));
       owner.onFailure(core::fail);
       examine(core);

@@ -16,7 +16,7 @@ import java.util.List;
  * @param externalValidation the job that scores the model at the {@code validation-sites}; absent
  *     until that is submitted
  * @param noteKinds for each of the notes, {@code plan}, {@code result} or {@code warning}; absent
- *     if there are none, and from an older coordinator
+ *     if there are none
  */
 public record JobDetails(
     JobView job,
@@ -39,31 +39,10 @@ public record JobDetails(
   public record Contributor(
       String site, int rounds, int ofRounds, Double weightShare, String missedRounds) {}
 
-  /** An older coordinator sends neither notes nor contributors. */
+  /** JSON leaves an empty list out. */
   public JobDetails {
     notes = notes == null ? List.of() : List.copyOf(notes);
     contributors = contributors == null ? List.of() : List.copyOf(contributors);
     noteKinds = noteKinds == null ? List.of() : List.copyOf(noteKinds);
-  }
-
-  /** Without the kinds of the notes. */
-  public JobDetails(
-      JobView job,
-      JobStatus status,
-      List<String> notes,
-      List<Contributor> contributors,
-      JobDetails externalValidation) {
-    this(job, status, notes, contributors, externalValidation, List.of());
-  }
-
-  /** Without an external validation. */
-  public JobDetails(
-      JobView job, JobStatus status, List<String> notes, List<Contributor> contributors) {
-    this(job, status, notes, contributors, null);
-  }
-
-  /** Without notes and contributors. */
-  public JobDetails(JobView job, JobStatus status) {
-    this(job, status, List.of(), List.of());
   }
 }

@@ -40,7 +40,7 @@ public interface JobReader {
 
   /**
    * The history and the privacy of a job's model, with the keys of docs/reference/model-history.md.
-   * It is empty for a job without a model, and from an older coordinator.
+   * It is empty for a job without a model.
    */
   default Map<String, Object> history(String name) {
     return Map.of();

@@ -5,7 +5,6 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.JobSummary;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -23,15 +22,13 @@ import java.util.concurrent.CompletableFuture;
  *                   paused ◄──────────────────┘ stopped ◄── stop, from any state before the end
  * </pre>
  */
-@SuppressWarnings("deprecation") // programs of release b11c14c hold it as a JobDesk
-public interface Jobs extends JobDesk {
+public interface Jobs {
   /**
    * Submits a job; it runs as soon as a slot is free.
    *
    * @return the job once it is durable; fails REFUSED when the name is taken or too many jobs wait,
    *     FAILED when the job does not fit this machine
    */
-  @Override
   CompletableFuture<JobView> submit(JobSpec job);
 
   /** The same in somebody's name, which the job's view and the sites' stewards then see. */
@@ -40,40 +37,23 @@ public interface Jobs extends JobDesk {
   }
 
   /**
-   * The same with fallbacks: if a site is too old for the job, the first that all sites can do
-   * runs.
-   *
-   * @param openKeys those of {@code round.cohort} and {@code round.quorum} that the coordinator
-   *     sets by the sites that accept the job
-   */
-  default CompletableFuture<JobView> submit(
-      JobSpec job, List<JobSpec> fallbacks, Set<String> openKeys, String submitter) {
-    return submit(job, submitter);
-  }
-
-  /**
    * Submits a job, or goes on with it if this very job was submitted before and has not ended. One
    * that is paused stays so.
    *
    * @return fails REFUSED when another job has the name, or the job has ended
    */
-  @Override
   CompletableFuture<JobView> submitOrGoOn(JobSpec job);
 
   /** The newest jobs, at most 1,000, oldest first. */
-  @Override
   CompletableFuture<List<JobView>> list();
 
   /** One job; fails when there is none of that name. */
-  @Override
   CompletableFuture<JobDetails> show(String name);
 
   /** What one job is, as it was submitted; fails when there is none of that name. */
-  @Override
   CompletableFuture<JobSpec> spec(String name);
 
   /** The running job that was taken up first, or else the newest one; fails when there is none. */
-  @Override
   CompletableFuture<JobStatus> status();
 
   /**
@@ -81,21 +61,17 @@ public interface Jobs extends JobDesk {
    *
    * @return the job once it is paused, which waits for a model that is being folded
    */
-  @Override
   CompletableFuture<JobView> pause(String name);
 
   /**
    * Lets a job go on that is paused, or has failed for lack of sites. A running job asks its sites
    * again.
    */
-  @Override
   CompletableFuture<JobView> resume(String name);
 
   /** Ends a job for good; its newest model stays. */
-  @Override
   CompletableFuture<JobView> stop(String name);
 
   /** Completes when a job of this process has ended, with what is printed of it. */
-  @Override
   CompletableFuture<JobSummary> ended(String name);
 }

@@ -24,6 +24,7 @@ import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.LedgerException;
 import io.tributary.coordinator.ledger.MemoryLedger;
 import io.tributary.coordinator.ledger.ModelRow;
+import io.tributary.coordinator.store.SpoolEncryption;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
@@ -92,6 +93,7 @@ class CoordinatorCoreTest {
                 new Random(7),
                 Optional.empty(),
                 Optional.empty(),
+                Optional.empty(),
                 Optional.empty()));
     made.start();
     core = made;
@@ -121,16 +123,23 @@ class CoordinatorCoreTest {
   }
 
   private static JobSpec job(String name) {
-    return new JobSpec(
-        name,
-        3L,
-        2,
-        null,
-        new ModelSpec(null, 256, 4, 1, 2, 8, 4),
-        null,
-        new LocalTraining(null, 0.1, null, null, null, null, 4, 1, null),
-        new RoundRules(2, 1.0, 1, null, null, null, null, null),
-        new UpdateRules(2.0, 1_000L, null));
+    return JobSpec.builder()
+        .name(name)
+        .seed(3L)
+        .rounds(2)
+        .model(
+            ModelSpec.builder()
+                .vocabularySize(256)
+                .width(4)
+                .layers(1)
+                .heads(2)
+                .feedForwardWidth(8)
+                .contextLength(4)
+                .build())
+        .local(LocalTraining.builder().learningRate(0.1).batchSize(4).epochs(1).build())
+        .round(new RoundRules(2, 1.0, 1, null, null, null, null, null))
+        .update(new UpdateRules(2.0, 1_000L, null))
+        .build();
   }
 
   private Ledger failingAt(String method) {
@@ -174,7 +183,10 @@ class CoordinatorCoreTest {
 
   @Test
   void onlyAsManyRunAsThereAreSlotsAndTheOldestComesNext() {
-    core(ledger, new CoordinatorCore.Options(2, 100, false, false, () -> Long.MAX_VALUE));
+    core(
+        ledger,
+        new CoordinatorCore.Options(
+            2, 100, false, SpoolEncryption.NONE, false, () -> Long.MAX_VALUE));
     for (String name : List.of("a", "b", "c", "d")) {
       var unused = now(core.jobs().submit(job(name)));
     }
@@ -223,7 +235,10 @@ class CoordinatorCoreTest {
 
   @Test
   void tooManyWaitingJobsAreRefused() {
-    core(ledger, new CoordinatorCore.Options(1, 1, false, false, () -> Long.MAX_VALUE));
+    core(
+        ledger,
+        new CoordinatorCore.Options(
+            1, 1, false, SpoolEncryption.NONE, false, () -> Long.MAX_VALUE));
 
     var unusedRuns = now(core.jobs().submit(job("a")));
     var unusedWaits = now(core.jobs().submit(job("b")));
@@ -235,7 +250,9 @@ class CoordinatorCoreTest {
 
   @Test
   void aJobThatDoesNotFitIsNotEvenWrittenDown() {
-    core(ledger, new CoordinatorCore.Options(1, 100, false, false, () -> 1_000));
+    core(
+        ledger,
+        new CoordinatorCore.Options(1, 100, false, SpoolEncryption.NONE, false, () -> 1_000));
     assertThatThrownBy(() -> now(core.jobs().submit(job("large"))))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining("but the home's disk has 1000");

@@ -50,7 +50,15 @@ import org.junit.jupiter.api.io.TempDir;
 /** The whole coordinator in this process: real TLS sockets, real certificates, real disk. */
 class CoordinatorServerTest {
   private static final long PATIENCE_SECONDS = 120;
-  private static final ModelSpec MODEL = new ModelSpec(null, 256, 16, 1, 2, 32, 16);
+  private static final ModelSpec MODEL =
+      ModelSpec.builder()
+          .vocabularySize(256)
+          .width(16)
+          .layers(1)
+          .heads(2)
+          .feedForwardWidth(32)
+          .contextLength(16)
+          .build();
 
   @TempDir Path directory;
   private CertificateAuthority authority;
@@ -72,28 +80,24 @@ class CoordinatorServerTest {
   }
 
   private static JobSpec job(int rounds, int cohort, int quorum, long deadlineMillis) {
-    return new JobSpec(
-        "integration",
-        11L,
-        rounds,
-        null,
-        MODEL,
-        null,
-        new LocalTraining(null, 0.1, null, null, null, null, 4, 1, null),
-        new RoundRules(cohort, 1.0, quorum, deadlineMillis, 5_000L, 2_000L, 20_000L, 1),
-        new UpdateRules(2.0, 1_000L, null));
+    return JobSpec.builder()
+        .name("integration")
+        .seed(11L)
+        .rounds(rounds)
+        .model(MODEL)
+        .local(LocalTraining.builder().learningRate(0.1).batchSize(4).epochs(1).build())
+        .round(new RoundRules(cohort, 1.0, quorum, deadlineMillis, 5_000L, 2_000L, 20_000L, 1))
+        .update(new UpdateRules(2.0, 1_000L, null))
+        .build();
   }
 
   private CoordinatorConfig config(int port) {
-    return new CoordinatorConfig(
-        new CoordinatorConfig.Listen("127.0.0.1", port),
-        directory.resolve("home").toString(),
-        CoordinatorConfig.TlsFiles.in(directory.resolve("authority").toString()),
-        new CoordinatorConfig.Admin(0),
-        null,
-        null,
-        null,
-        null);
+    return CoordinatorConfig.builder()
+        .listen(new CoordinatorConfig.Listen("127.0.0.1", port))
+        .home(directory.resolve("home").toString())
+        .tls(CoordinatorConfig.TlsFiles.in(directory.resolve("authority").toString()))
+        .admin(new CoordinatorConfig.Admin(0, null, null))
+        .build();
   }
 
   private CoordinatorServer start(int port) {
@@ -267,7 +271,7 @@ class CoordinatorServerTest {
     assertThat(client.status().sites())
         .singleElement()
         .satisfies(site -> assertThat(site.connected()).isTrue());
-    assertThat(client.rounds()).isEmpty();
+    assertThat(client.status().history()).isEmpty();
     assertThat(newer.closedReason).isNotDone();
   }
 
@@ -299,7 +303,7 @@ class CoordinatorServerTest {
 
     assertThat(end(server).outcome()).isEqualTo("completed");
     assertThat(now(mute.closedReason)).contains("EJECTED", "operator has ejected this site");
-    assertThat(admin.rounds().get(1).sites())
+    assertThat(admin.status().history().get(1).sites())
         .extracting(RoundRecord.Site::reason)
         .contains("ejected by the coordinator's operator");
     assertThatThrownBy(() -> now(mute.dial())).hasStackTraceContaining("EJECTED");
@@ -340,7 +344,7 @@ class CoordinatorServerTest {
     assertThat(asked.tryAcquire(PATIENCE_SECONDS, TimeUnit.SECONDS)).as("asked again").isTrue();
     released.complete(null);
     assertThat(end(server).outcome()).isEqualTo("completed");
-    assertThat(admin.rounds().get(1).attempt()).isEqualTo(1);
+    assertThat(admin.status().history().get(1).attempt()).isEqualTo(1);
   }
 
   @Test
@@ -396,15 +400,10 @@ class CoordinatorServerTest {
   @Test
   void missingCertificatesAreNamed() {
     CoordinatorConfig config =
-        new CoordinatorConfig(
-            null,
-            directory.resolve("home").toString(),
-            CoordinatorConfig.TlsFiles.in(directory.resolve("nowhere").toString()),
-            null,
-            null,
-            null,
-            null,
-            null);
+        CoordinatorConfig.builder()
+            .home(directory.resolve("home").toString())
+            .tls(CoordinatorConfig.TlsFiles.in(directory.resolve("nowhere").toString()))
+            .build();
     assertThatThrownBy(
             () ->
                 CoordinatorServer.start(

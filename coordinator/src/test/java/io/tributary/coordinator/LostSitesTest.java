@@ -4,21 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.tributary.certs.CertificateAuthority;
-import io.tributary.common.analysis.AnalysisFormat;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.audit.EventCommand;
-import io.tributary.common.base.FineTuningDefaults.NewDefault;
 import io.tributary.common.base.Pretrained;
+import io.tributary.common.base.ReadJobs;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
-import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.history.PlanNote;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TransformerConfig;
-import io.tributary.common.older.StatedTimes;
 import io.tributary.common.receipts.Ed25519ReceiptSigner;
 import io.tributary.common.receipts.ReceiptSigner;
 import io.tributary.common.store.Sha256;
@@ -31,15 +29,17 @@ import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireConnection;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.WireListener;
+import io.tributary.common.wire.v1.CheckAnswer;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.Obstacle;
+import io.tributary.common.wire.v1.Permission;
 import io.tributary.common.wire.v1.Verdict;
 import io.tributary.coordinator.internal.scheduling.Membership;
 import io.tributary.coordinator.internal.scheduling.ServedJobs;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.job.Pace;
 import io.tributary.coordinator.ledger.MemoryLedger;
-import io.tributary.coordinator.store.StoredFallbacks;
+import io.tributary.coordinator.store.StoredPlans;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -92,8 +92,6 @@ class LostSitesTest {
     boolean undecided;
     TaskId.Kind restsAt;
     int minQuorum;
-    int pinnedCohort;
-    boolean limitsSteps;
 
     Site(String name, List<String> capabilities, String decline) {
       this.decline = decline;
@@ -132,18 +130,17 @@ class LostSitesTest {
         JobSpec job = JobSpec.fromJson(message.getCheckRequest().getJobJson().toByteArray());
         String why =
             undecided ? UNDECIDED : job.round().quorum() < minQuorum ? "least-cohort" : decline;
-        if (pinnedCohort > 0 && job.round().cohort() != pinnedCohort) {
-          why = "policy.jobs";
-        }
-        if (limitsSteps && TunedDefaults.spreadsPasses(job)) {
-          why = "a task takes 900 steps here but this site's policy.max-steps-per-task is 20";
-        }
-        listener.control(
-            connection,
+        CheckAnswer.Builder answer =
             ClientMessages.checked(
                 message.getCheckRequest().getId(),
                 new SiteCheck(null, why),
-                Obstacle.OBSTACLE_UNSPECIFIED));
+                Obstacle.OBSTACLE_OTHER)
+                .getCheckAnswer()
+                .toBuilder();
+        if (undecided) {
+          answer.setLacking(Permission.PERMISSION_OF_STEWARD);
+        }
+        listener.control(connection, Envelope.newBuilder().setCheckAnswer(answer).build());
       } else if (message.hasTaskOffer()) {
         TaskId task = TaskId.fromProto(message.getTaskOffer().getKey());
         offers.add(task);
@@ -213,6 +210,7 @@ class LostSitesTest {
                 new Random(7),
                 Optional.empty(),
                 Optional.empty(),
+                Optional.empty(),
                 Optional.empty()));
     core.readExpiriesFrom(() -> expired);
     core.start(mode, () -> Set.copyOf(enrolled));
@@ -233,12 +231,13 @@ class LostSitesTest {
   }
 
   private void submit(String name, String keys) {
+    String yaml =
+        "{name: %s, rounds: 2, model: {preset: gpt-tiny, layers: 1, width: 8, heads: 1}, local: {learning-rate: 1, steps: 1}, %s}"
+            .formatted(name, keys);
     now(
-        core.jobs()
+        core.servedJobs()
             .submit(
-                JobSpec.fromYaml(
-                    "{name: %s, rounds: 2, model: {preset: gpt-tiny, layers: 1, width: 8, heads: 1}, local: {learning-rate: 1, steps: 1}, %s}"
-                        .formatted(name, keys)),
+                Submission.read(yaml.getBytes(StandardCharsets.UTF_8), "the job"),
                 "operator lead"));
   }
 
@@ -396,51 +395,7 @@ class LostSitesTest {
   }
 
   @Test
-  void aCurveTakesTheEarlierFormatOnlyIfOneOfItsSitesIsOlder() {
-    serve("new", "old");
-    Site unusedNew = new Site("new", Caller.CAPABILITIES, null);
-    Site old =
-        new Site(
-            "old",
-            Caller.CAPABILITIES.stream().filter(each -> !each.equals(Caller.ANALYSES_3)).toList(),
-            null);
-    for (String site : List.of("old", "new")) {
-      String job =
-          "{name: %s, round: {cohort: 1}, analysis: {method: kaplan-meier, time: t, event: e, grid: {step: 1, end: 9}, sites: [%1$s]}}";
-      now(core.jobs().submit(JobSpec.fromYaml(job.formatted(site)), "operator lead"));
-      timer.advance(10_000);
-      assertThat(AnalysisFormat.of(ledger.jobNamed(site).orElseThrow().spec().model().external()))
-          .contains(site.equals("old") ? AnalysisFormat.V2 : AnalysisFormat.V3);
-    }
-    assertThat(old.trainings()).isOne();
-  }
-
-  @Test
-  void treesAreTunedUnlessOneOfTheirSitesIsOlderAndThenTheJobSaysSo() {
-    serve("new", "old");
-    Site unusedNew = new Site("new", Caller.CAPABILITIES, null);
-    Site old =
-        new Site(
-            "old",
-            Caller.CAPABILITIES.stream().filter(each -> !each.equals(Caller.ANALYSES_4)).toList(),
-            null);
-    String job =
-        "{name: %s, round: {cohort: 1}, analysis: {method: trees, sites: [%1$s], outcome: y, covariates: [{name: c, values: [a, other]%s}]%s}}";
-    for (String site : List.of("old", "new")) {
-      JobSpec tuned =
-          JobSpec.fromYaml(job.formatted(site, ", unseen: other", ", trees: {tune: true}"));
-      now(core.jobs().submit(tuned, "operator lead"));
-      timer.advance(10_000);
-      assertThat(ledger.jobNamed(site).orElseThrow().spec())
-          .isEqualTo(site.equals("old") ? JobSpec.fromYaml(job.formatted(site, "", "")) : tuned);
-    }
-    assertThat(old.trainings()).isOne();
-    assertThat(new StoredFallbacks(home).notes(ledger.jobNamed("old").orElseThrow()).get(0).text())
-        .contains("analysis.trees.tune", "analysis.covariates", "older release at old");
-  }
-
-  @Test
-  void olderSitesDeclineOneRoundEachAndUseUpNoAttempt() {
+  void sitesThatAnswerNoJobDeclineOneRoundEachAndUseUpNoAttempt() {
     serve("a", "b", "c", "d", "north");
     List<Site> older =
         Stream.of("a", "b", "c", "d")
@@ -664,66 +619,33 @@ class LostSitesTest {
 
   private Site connectOlder(String name) {
     return new Site(
-        name, Caller.KNOWN.stream().filter(each -> !each.equals(Caller.MIN_PASSES)).toList(), null);
+        name, Caller.KNOWN.stream().filter(each -> !each.equals(Caller.FLOOR)).toList(), null);
   }
 
-  /** Submits a language model's job, whose default steps an older site cannot follow. */
+  /** Submits a language model's job. */
   private Submission fineTune(String keys) throws IOException {
     BaseModel base = new BaseModel("a", null, Sha256.hex(new byte[1]), 1, false, false);
     Files.write(base.in(Files.createDirectories(home.resolve("bases"))), new byte[1]);
     TransformerConfig model =
         new TransformerConfig(256, 16, 1, 2, 24, 16).edit().base(base).build();
     String yaml = "{name: tuned, rounds: 2, model: {from: a}, %s}".formatted(keys);
-    UnresolvedJob job =
-        UnresolvedJob.of(yaml.getBytes(StandardCharsets.UTF_8), "the job").orElseThrow();
-    Submission both =
-        new Submission(
-            job.resolved(model, null, enrolled::size),
-            List.of(
-                StatedJob.parse(yaml.getBytes(StandardCharsets.UTF_8), "the job")
-                    .on(new Pretrained(model, null, null, false, Pretrained.Tokens.NONE))
-                    .taking(each -> !NewDefault.Release.D3DFAFFE.unknownToSites().contains(each))
-                    .resolve(enrolled::size)
-                    .job()));
-    now(core.jobs().submit(both.job(), both.fallbacks(), both.openKeys(), "operator lead"));
-    return both;
+    StatedJob stated =
+        StatedJob.parse(yaml.getBytes(StandardCharsets.UTF_8), "the job")
+            .on(new Pretrained(model, null, null, false, Pretrained.Tokens.NONE));
+    Submission job = Submission.of(stated, stated.resolve(enrolled::size).job());
+    now(core.servedJobs().submit(job, "operator lead"));
+    return job;
   }
 
   @Test
-  void aJobTakesTheDefaultsOfAnOlderSiteThatConnectsLast() throws IOException {
-    start(Membership.Mode.ONE_JOB, "north", "south", "west");
-    Submission job = fineTune("");
-    connect("north");
-    connect("south");
-    timer.advance(120_000);
-    assertThat(view("tuned").reason()).startsWith("waits for west");
-    Site west = connectOlder("west");
-    assertThat(now(core.jobs().spec("tuned"))).isEqualTo(job.fallbacks().get(0));
-    assertThat(west.trainings()).isOne();
-    assertThat(now(core.jobs().show("tuned")).notes().get(0))
-        .contains("local.site-steps.min-passes", "older release at west.");
-  }
-
-  @Test
-  void aJobTakesEarlierDefaultsIfASitesPolicyAllowsOnlyThose() throws IOException {
-    serve("north", "west");
-    List<Site> sites = connectAll("north", "west");
-    sites.get(1).limitsSteps = true;
-    Submission job = fineTune("");
-    timer.advance(1_000);
-    assertThat(now(core.jobs().spec("tuned"))).isEqualTo(job.fallbacks().get(0));
-    assertThat(sites).extracting(Site::trainings).containsOnly(1L);
-    assertThat(now(core.jobs().show("tuned")).notes().get(0))
-        .contains("local.site-steps.min-passes", "a site's policy declines");
-  }
-
-  @Test
-  void aPolicyThatDeclinesEveryChoiceCostsNoDefault() throws IOException {
+  void anOldSiteChangesNothingGetsNoTaskAndIsToldToUpgrade() throws IOException {
     serve("north", "south", "west");
-    connectAll("north", "south", "west").get(2).decline = "policy.jobs";
+    List<Site> sites = List.of(connect("north"), connect("south"), connectOlder("west"));
     Submission job = fineTune("");
     timer.advance(1_000);
     assertThat(now(core.jobs().spec("tuned"))).isEqualTo(job.job());
+    assertThat(sites).extracting(Site::trainings).containsExactly(1L, 1L, 0L);
+    assertThat(view("tuned").missingSites().get("west")).endsWith("this site must upgrade");
   }
 
   @Test
@@ -734,14 +656,15 @@ class LostSitesTest {
     connect("north");
     connect("south");
     Submission job = fineTune("");
-    timer.advance(30_000);
-    assertThat(view("tuned").state()).isEqualTo("queued");
     timer.advance(job.job().round().startWaitMillis());
-    assertThat(now(core.jobs().spec("tuned"))).isEqualTo(job.fallbacks().get(0));
+    assertThat(now(core.jobs().spec("tuned"))).isEqualTo(job.job());
+    assertThat(new StoredPlans(home).notes(ledger.jobNamed("tuned").orElseThrow()))
+        .map(PlanNote::text)
+        .anyMatch(note -> note.contains("without west") && note.contains("must upgrade"));
   }
 
   @Test
-  void aSiteThatWasUpgradedWhileItWasAwayCostsNoDefault() throws IOException {
+  void aSiteThatWasUpgradedWhileItWasAwayTakesPart() throws IOException {
     serve("north", "west");
     connectOlder("west").leave();
     connect("north");
@@ -749,16 +672,6 @@ class LostSitesTest {
     timer.advance(DAY_MILLIS);
     assertThat(connect("west").trainings()).isOne();
     assertThat(now(core.jobs().spec("tuned"))).isEqualTo(job.job());
-  }
-
-  @Test
-  void anOlderSiteThatTheJobDoesNotNameCostsNoDefault() throws IOException {
-    serve("north", "west");
-    connectOlder("west");
-    Site north = connect("north");
-    Submission job = fineTune("sites: [north]");
-    assertThat(now(core.jobs().spec("tuned"))).isEqualTo(job.job());
-    assertThat(north.trainings()).isOne();
   }
 
   @Test
@@ -797,9 +710,9 @@ class LostSitesTest {
     Submission open =
         new Submission(
             job.resolved(model, null, () -> 2),
-            List.of(),
-            StatedJob.parse(yaml.getBytes(StandardCharsets.UTF_8), "the job").openKeys());
-    now(core.jobs().submit(open.job(), open.fallbacks(), open.openKeys(), "operator lead"));
+            StatedJob.parse(yaml.getBytes(StandardCharsets.UTF_8), "the job").openKeys(),
+            Optional.empty());
+    now(core.servedJobs().submit(open, "operator lead"));
     timer.advance(1_000);
     return open;
   }
@@ -968,6 +881,19 @@ class LostSitesTest {
   }
 
   @Test
+  void aJobThatAProgramSubmitsRightAtTheStartKeepsItsOpenCohort() {
+    serve("north", "south", "west");
+    String yaml = "{name: table, " + ScriptedSites.TABLE + "}";
+    StatedJob file = StatedJob.parse(yaml.getBytes(StandardCharsets.UTF_8), "the job");
+    JobSpec job = file.resolve(() -> 2).job();
+    ReadJobs.keep(job, file);
+    now(core.jobs().submit(job));
+    connectAll("north", "south", "west");
+    timer.advance(1_000);
+    assertThat(now(core.jobs().spec("table")).round().cohort()).isEqualTo(3);
+  }
+
+  @Test
   void aJobThatIsStoppedInTheQueueEnds() throws IOException {
     start(Membership.Mode.ONE_JOB, "north");
     fineTune("");
@@ -997,20 +923,6 @@ class LostSitesTest {
     assertThat(view("study").state()).isEqualTo("running");
     timer.advance(2_000);
     assertThat(view("study").state()).isEqualTo("failed");
-    assertThat(StatedTimes.markedKeys(now(core.jobs().spec("study"))))
-        .as("what a clone states")
-        .contains("deadline-millis");
-  }
-
-  @Test
-  void anOpenCohortKeepsTheSubmittedTextIfASiteAcceptsOnlyThat() throws IOException {
-    serve("a", "b", "retired");
-    List<Site> sites = connectAll("a", "b");
-    sites.get(0).pinnedCohort = 2;
-    Submission file = submitOpen("");
-    timer.advance(31_000);
-    assertThat(now(core.jobs().spec("open")).toJson()).isEqualTo(file.job().toJson());
-    assertThat(sites).extracting(Site::trainings).containsOnly(1L);
   }
 
   @Test
@@ -1020,16 +932,6 @@ class LostSitesTest {
     submitOpen("round: {start-wait-millis: 86400000}");
     timer.advance(31_000);
     assertThat(sites).extracting(Site::trainings).containsOnly(1L);
-  }
-
-  @Test
-  void anOpenCohortTakesTheEarlierReleasesTextIfASiteAcceptsOnlyThat() throws IOException {
-    serve("a", "b", "c", "retired");
-    connectAll("a", "b", "c").get(0).pinnedCohort = 3;
-    submitOpen("");
-    timer.advance(31_000);
-    assertThat(now(core.jobs().spec("open")).round().cohort()).isEqualTo(3);
-    assertThat(quorum()).isEqualTo(2);
   }
 
   @Test

@@ -1,12 +1,10 @@
 package io.tributary.coordinator;
 
 import static io.tributary.coordinator.ScriptedSites.Manner.ABSENT;
-import static io.tributary.coordinator.ScriptedSites.Manner.APPROVED_OLDEST;
 import static io.tributary.coordinator.ScriptedSites.Manner.LARGE;
 import static io.tributary.coordinator.ScriptedSites.Manner.LIMITED;
-import static io.tributary.coordinator.ScriptedSites.Manner.LISTS_MODELS;
-import static io.tributary.coordinator.ScriptedSites.Manner.OLDER;
-import static io.tributary.coordinator.ScriptedSites.Manner.OLDEST;
+import static io.tributary.coordinator.ScriptedSites.Manner.NO_SUMS;
+import static io.tributary.coordinator.ScriptedSites.Manner.OLD;
 import static io.tributary.coordinator.ScriptedSites.Manner.SILENT;
 import static io.tributary.coordinator.ScriptedSites.Manner.SMALL;
 import static io.tributary.coordinator.ScriptedSites.Manner.STEWARD;
@@ -17,6 +15,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tributary.certs.CertificateAuthority;
 import io.tributary.common.base.JobMethod;
 import io.tributary.common.base.Submission;
+import io.tributary.common.base.TrainedTable;
 import io.tributary.common.history.PlanNote;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.KebabCase;
@@ -34,7 +33,7 @@ import io.tributary.coordinator.internal.planning.Willingness;
 import io.tributary.coordinator.internal.scheduling.Membership;
 import io.tributary.coordinator.internal.scheduling.Sites;
 import io.tributary.coordinator.ledger.JobRow;
-import io.tributary.coordinator.store.StoredFallbacks;
+import io.tributary.coordinator.store.StoredPlans;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -80,18 +79,7 @@ class PlanPreviewTest {
   void theJobStartsWithTheMethodQuorumAndNotesThatWereShown() throws IOException {
     Random random = new Random(5);
     List<Manner> present =
-        List.of(
-            WILLING,
-            SILENT,
-            OLDER,
-            OLDEST,
-            SMALL,
-            UNFIT,
-            LIMITED,
-            STEWARD,
-            APPROVED_OLDEST,
-            LISTS_MODELS,
-            LARGE);
+        List.of(WILLING, SILENT, OLD, SMALL, UNFIT, LIMITED, STEWARD, NO_SUMS, LARGE);
     for (int i = 0; i < 30; i++) {
       PlanView plan =
           plan(
@@ -116,29 +104,40 @@ class PlanPreviewTest {
   }
 
   @Test
-  void aPrivateJobCanGoOnWithoutEachSiteThatWouldWeakenIt() throws IOException {
-    PlanView plan =
-        plan(ScriptedSites.TABLE + ScriptedSites.PRIVATE, WILLING, OLDEST, LIMITED, WILLING);
-    assertThat(plan.method()).isEqualTo("dp-sgd");
-    assertThat(plan.costs())
-        .singleElement()
-        .asString()
-        .contains("older release at b.", "epsilon is spent on a weaker method");
+  void aTableCanGoOnWithoutEachSiteThatWouldWeakenIt() throws IOException {
+    PlanView plan = plan(ScriptedSites.TABLE, WILLING, NO_SUMS, NO_SUMS, WILLING);
+    assertThat(plan.method()).isEqualTo("trained");
+    assertThat(plan.costs()).singleElement().asString().contains("policy of b, c", "less accurate");
     assertThat(plan.alternatives())
         .map(PlanView.Alternative::action)
         .containsExactly("Go on without b, c");
-    JobSpec other =
-        Submission.read(plan.alternatives().get(0).body().getBytes(StandardCharsets.UTF_8), "it")
-            .job();
-    assertThat(other.sites()).containsExactly("a", "d");
-    assertThat(other.local()).isEqualTo(sites.job.job().local());
+    assertThat(firstAlternative(plan).sites()).containsExactly("a", "d");
+    assertThat(firstAlternative(plan).local()).isEqualTo(sites.job.job().local());
+  }
+
+  private static JobSpec firstAlternative(PlanView plan) {
+    return Submission.read(plan.alternatives().get(0).body().getBytes(StandardCharsets.UTF_8), "it")
+        .job();
+  }
+
+  @Test
+  void aLimitedOrOldSiteIsNamedWithWhatWouldLetItIn() throws IOException {
+    PlanView plan = plan("model: {from: a}", WILLING, LIMITED, OLD, WILLING);
+    assertThat(plan.costs()).isEmpty();
+    assertThat(plan.accepting()).containsExactly("a", "d");
+    assertThat(plan.checks().get("b").refusal()).contains("policy.max-rounds");
+    assertThat(plan.checks().get("c").refusal()).contains("must upgrade");
+    assertThat(plan.alternatives())
+        .map(PlanView.Alternative::keys)
+        .containsExactly("{rounds: 8, schedule: balanced}");
+    assertThat(firstAlternative(plan).schedule()).isEqualTo(sites.job.job().schedule());
   }
 
   @Test
   void noAlternativeIsOfferedThatCouldNotRun() throws IOException {
     PlanView plan =
-        plan(ScriptedSites.TABLE + ", privacy: {masked: true}", WILLING, WILLING, LIMITED);
-    assertThat(plan.costs()).singleElement().asString().contains("at c: over policy.max-bytes");
+        plan(ScriptedSites.TABLE + ", privacy: {masked: true}", WILLING, WILLING, NO_SUMS);
+    assertThat(plan.costs()).singleElement().asString().contains("of c: not in policy.analyses");
     assertThat(plan.alternatives()).isEmpty();
   }
 
@@ -154,18 +153,18 @@ class PlanPreviewTest {
 
   @Test
   void aStewardSeesOnlyThePlannedJobAndOnlyInACheck() throws IOException {
-    assertThat(plan(ScriptedSites.TABLE, LIMITED, STEWARD).awaitsSteward()).isTrue();
+    assertThat(plan(ScriptedSites.TABLE, NO_SUMS, STEWARD).awaitsSteward()).isTrue();
     assertThat(sites.requests).allMatch(CheckRequest::getTentative);
     plan(true);
     assertThat(
             sites.requests.stream()
                 .filter(request -> !request.getTentative())
                 .map(request -> JobSpec.fromJson(request.getJobJson().toByteArray())))
-        .containsExactly(sites.job.fallbacks().get(0));
+        .containsExactly(TrainedTable.inPlaceOf(sites.job).orElseThrow());
   }
 
   @Test
-  void aNewSitesWordsDecideNothing() throws IOException {
+  void aSitesWordsDecideNothing() throws IOException {
     plan(ScriptedSites.TABLE, WILLING);
     CheckAnswer answer =
         CheckAnswer.newBuilder()
@@ -183,10 +182,10 @@ class PlanPreviewTest {
     JobRow row = sites.submit();
     Path files = Files.createDirectory(directory.resolve("fallbacks"));
     Files.writeString(files.resolve(row.runId() + ".txt"), "The job takes earlier defaults.");
-    assertThat(new StoredFallbacks(directory).notes(row))
+    assertThat(new StoredPlans(directory).notes(row))
         .map(PlanNote::text)
         .containsExactly("The job takes earlier defaults.");
     Files.writeString(files.resolve(row.runId() + ".plan"), "{\"format\":1,\"notes\":[{");
-    assertThat(new StoredFallbacks(directory).notes(row).get(0).text()).contains("damaged");
+    assertThat(new StoredPlans(directory).notes(row).get(0).text()).contains("damaged");
   }
 }

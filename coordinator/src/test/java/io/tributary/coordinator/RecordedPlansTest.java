@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.certs.CertificateAuthority;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.receipts.Ed25519ReceiptSigner;
 import io.tributary.common.receipts.ReceiptSigner;
 import io.tributary.common.tls.TlsMaterial;
@@ -94,6 +95,10 @@ class RecordedPlansTest {
     }
     Files.write(Path.of("target/recorded-plans.txt"), lines);
     assertThat(lines)
+        .as("only a site's size, or its lack of exact sums, changes how a job trains")
+        .filteredOn(line -> line.matches(".*changed .*(local|rounds).*"))
+        .allMatch(line -> line.matches(".*LARGE.*|(masked-)?table .*(SMALL|NO_SUMS).*"));
+    assertThat(lines)
         .containsExactlyElementsOf(
             Files.readAllLines(Path.of("src/test/resources/recorded-plans.txt")));
   }
@@ -112,7 +117,7 @@ class RecordedPlansTest {
                 job.round().cohort(),
                 job.rounds(),
                 job.local().head(),
-                sites.job.changedKeys(job).stream()
+                JobKeys.differences(JobKeys.of(sites.job.job()), JobKeys.of(job)).stream()
                     .map(key -> key.replaceFirst("\\..*", ""))
                     .distinct()
                     .sorted()

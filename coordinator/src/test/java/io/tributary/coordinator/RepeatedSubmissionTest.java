@@ -14,7 +14,9 @@ import org.junit.jupiter.api.Test;
 
 class RepeatedSubmissionTest {
   private static final JobView JOB =
-      new JobView("study", "study.1", "running", null, 0, 1, null, null, "");
+      new JobView(
+          "study", "study.1", "running", null, 0, 1, null, null, "", null, null, null, null, null,
+          null, null);
 
   private final List<JobView> home = new ArrayList<>();
   private int lostRequests;

@@ -1,7 +1,6 @@
 package io.tributary.coordinator;
 
 import com.google.protobuf.ByteString;
-import io.tributary.common.base.BalancedRounds;
 import io.tributary.common.base.Pretrained;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
@@ -10,17 +9,21 @@ import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TransformerConfig;
-import io.tributary.common.older.EarlierDefaults;
+import io.tributary.common.program.Trait;
 import io.tributary.common.receipts.ReceiptSigner;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.WireConnection;
 import io.tributary.common.wire.WireLimits;
+import io.tributary.common.wire.v1.Catalogue;
 import io.tributary.common.wire.v1.CheckAnswer;
 import io.tributary.common.wire.v1.CheckRequest;
+import io.tributary.common.wire.v1.DatasetLimits;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.Obstacle;
+import io.tributary.common.wire.v1.Permission;
+import io.tributary.common.wire.v1.SiteLimits;
 import io.tributary.coordinator.internal.scheduling.Membership;
 import io.tributary.coordinator.job.Pace;
 import io.tributary.coordinator.ledger.JobRow;
@@ -48,25 +51,26 @@ final class ScriptedSites {
       "model: {preset: logistic-regression}, data: {features: [{name: x, knots: [0, 1, 2]}], label: {name: y, classes: [n, y]}}";
   static final String PRIVATE = ", privacy: {protect: record, epsilon: 3, delta: 1.0e-5}";
 
-  /** How a site behaves. It answers as the released sites do. */
+  /** How a site behaves. */
   enum Manner {
     WILLING,
     ABSENT,
     LEFT,
     LATE,
     SILENT,
-    OLDER,
-    OLDEST,
+    OLD,
     SMALL,
     UNFIT,
+    /** It gives no exact sums of a table. */
+    NO_SUMS,
+    /** It takes eight rounds at most. */
     LIMITED,
     STEWARD,
-    APPROVED_OLDEST,
+
     PINS_SUBMITTED,
-    LISTS_MODELS,
+
     WANTS_THREE,
-    LARGE,
-    NOT_PROSE
+    LARGE
   }
 
   final FakeTimer timer = new FakeTimer();
@@ -96,6 +100,7 @@ final class ScriptedSites {
                 signer,
                 moment -> {},
                 new Random(7),
+                Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty()));
@@ -134,24 +139,13 @@ final class ScriptedSites {
                   false,
                   Pretrained.Tokens.NONE));
     }
-    return EarlierDefaults.withFallbacks(stated, stated.resolve(() -> sites).job());
+    return Submission.of(stated, stated.resolve(() -> sites).job());
   }
 
   private void connect(SiteName name, Manner manner) {
     List<String> capabilities = new ArrayList<>(Caller.KNOWN);
-    if (manner == Manner.OLDER || manner == Manner.OLDEST) {
-      capabilities.remove(Caller.NOISY_HEADS_2);
-      capabilities.remove(Caller.TABLES_3);
-    }
-    if (manner == Manner.OLDEST) {
-      capabilities.removeAll(
-          List.of(
-              Caller.NOISY_HEADS,
-              Caller.TABLES_2,
-              Caller.WINDOWS,
-              Caller.SOLVED_HEADS,
-              Caller.SOLVED_HEADS_2,
-              Caller.MIN_PASSES));
+    if (manner == Manner.OLD) {
+      capabilities.remove(Caller.FLOOR);
     }
     var unused =
         core.admit(new Caller(name, ByteString.EMPTY, "here", capabilities))
@@ -185,16 +179,29 @@ final class ScriptedSites {
                                             : null;
                                   });
                   listener.opened(connection);
+                  listener.control(connection, catalogue(manner));
                   if (manner == Manner.LEFT) {
                     listener.closed(connection, "gone");
                   }
                 });
   }
 
+  private static Envelope catalogue(Manner manner) {
+    DatasetLimits.Builder limits = DatasetLimits.newBuilder().setName("");
+    if (manner == Manner.NO_SUMS) {
+      limits.addUnsolvedMethods("logistic");
+    } else if (manner == Manner.LIMITED) {
+      limits.setMaxRounds(8);
+    }
+    return Envelope.newBuilder()
+        .setCatalogue(Catalogue.newBuilder().setLimits(SiteLimits.newBuilder().addDatasets(limits)))
+        .build();
+  }
+
   private Envelope answer(Manner manner, CheckRequest request) {
     requests.add(request);
     JobSpec asked = JobSpec.fromJson(request.getJobJson().toByteArray());
-    boolean oldest = asked.local().equals(job.choices().get(job.fallbacks().size()).local());
+
     CheckAnswer.Builder answer = CheckAnswer.newBuilder().setId(request.getId());
     if (manner == Manner.SMALL
         && asked.local().head() != null
@@ -204,20 +211,19 @@ final class ScriptedSites {
     } else if (manner == Manner.UNFIT
         || (manner == Manner.WANTS_THREE && asked.round().quorum() < 3)) {
       answer.setReason("it does not suit").setObstacle(Obstacle.OBSTACLE_OTHER);
-    } else if (manner == Manner.LIMITED
-        && (asked.local().head() != null || (asked.model().base() != null && asked.rounds() > 8))) {
-      answer.setReason("over policy.max-bytes");
-    } else if (manner == Manner.STEWARD || (manner == Manner.APPROVED_OLDEST && !oldest)) {
-      answer.setReason("its steward has not decided yet").setObstacle(Obstacle.OBSTACLE_PASSING);
+    } else if (manner == Manner.NO_SUMS && Trait.EXACT_TABLE_MODEL.holdsFor(asked)) {
+      answer.setReason("not in policy.analyses").setObstacle(Obstacle.OBSTACLE_LIMIT);
+    } else if (manner == Manner.LIMITED && asked.rounds() > 8) {
+      answer.setReason("over policy.max-rounds").setObstacle(Obstacle.OBSTACLE_LIMIT);
+    } else if (manner == Manner.STEWARD) {
+      answer
+          .setReason("its steward has not decided yet")
+          .setObstacle(Obstacle.OBSTACLE_PASSING)
+          .setLacking(Permission.PERMISSION_OF_STEWARD);
     } else if (manner == Manner.PINS_SUBMITTED && !asked.equals(job.job())) {
       answer.setReason("not in policy.jobs").setObstacle(Obstacle.OBSTACLE_LIMIT);
-    } else if (manner == Manner.LISTS_MODELS && !oldest) {
-      answer.setReason("this site's policy.models lacks it").setObstacle(Obstacle.OBSTACLE_OTHER);
     } else if (asked.model().base() != null && !asked.protectsRecords()) {
       answer.setRoughExamples(manner == Manner.LARGE ? 1 << 20 : 0);
-      if (BalancedRounds.areIn(asked)) {
-        answer.setProse(manner != Manner.NOT_PROSE);
-      }
     }
     return Envelope.newBuilder().setCheckAnswer(answer).build();
   }

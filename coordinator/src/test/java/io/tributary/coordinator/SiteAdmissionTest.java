@@ -37,7 +37,6 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.Executor;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -72,6 +71,7 @@ class SiteAdmissionTest {
                 signer(),
                 moment -> {},
                 new Random(7),
+                Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty()));
@@ -293,15 +293,10 @@ class SiteAdmissionTest {
     public long bytesSent() {
       return 0;
     }
-
-    @Override
-    public Executor executor() {
-      return Runnable::run;
-    }
   }
 
   @Test
-  void aPrivateJobLeavesOutAClientWithoutTheCapabilityUntilItUpgrades() {
+  void aJobLeavesOutAnOldClientUntilItUpgrades() {
     now(
         core.jobs()
             .submit(
@@ -309,7 +304,7 @@ class SiteAdmissionTest {
                     "{name: j, rounds: 1, model: {preset: gpt-tiny, layers: 1}, round: {cohort: 2},"
                         + " local: {learning-rate: 1, steps: 1}, privacy: {protect: record,"
                         + " epsilon: 1, delta: 1.0e-5}}")));
-    open(core.admit(new Caller(NORTH, HERE, "10.0.0.2:9", List.of(Caller.MASKED_SUMS))));
+    open(core.admit(new Caller(NORTH, HERE, "10.0.0.2:9", List.of("private-records/1"))));
     assertThat(now(core.jobs().status()).sites())
         .containsExactly(
             new JobStatus.Site(
@@ -318,8 +313,10 @@ class SiteAdmissionTest {
                 "idle",
                 null,
                 null,
-                "its client lacks private-records/1: this site must upgrade Tributary",
+                "its Tributary is older than 0.5.0: this site must upgrade",
                 0));
+    open(core.admit(new Caller(NORTH, HERE, "10.0.0.2:9", List.of(Caller.FOREIGN))));
+    assertThat(now(core.jobs().status()).sites().get(0).reason()).contains("adds no noise");
     open(hello(HERE));
     assertThat(now(core.jobs().status()).sites())
         .singleElement()

@@ -10,7 +10,6 @@ import io.netty.handler.ssl.SslContext;
 import io.tributary.certs.CertificateAuthority;
 import io.tributary.certs.Validity;
 import io.tributary.common.audit.Audit;
-import io.tributary.common.base.Submission;
 import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.history.HistoryFile;
@@ -405,9 +404,6 @@ class StudyRightsTest {
     HistoryFile hearts = HistoryFile.of(ada.commands.history("heart-done")).orElseThrow();
     String disguise = new String(new HistoryFile(base, hearts.history()).bytes(), UTF_8);
     assertThat(ada.page("POST", "/v1/histories", disguise).code()).isEqualTo(409);
-    JobSpec first = onBase(base);
-    assertThatThrownBy(() -> new Submission(first, List.of(Kinds.with(first, "study", "lung"))))
-        .hasMessageContaining("must keep its name, study");
 
     // She goes on from her own model, and a deletion does not say who else uses it.
     String own = view("heart-done").modelDigest();

@@ -31,7 +31,15 @@ import java.util.function.Consumer;
 /** Coordinators and sites over real TLS in this process, which may come and go. */
 final class TlsFederation {
   static final long PATIENCE_SECONDS = 120;
-  private static final ModelSpec MODEL = new ModelSpec(null, 256, 16, 1, 2, 32, 16);
+  private static final ModelSpec MODEL =
+      ModelSpec.builder()
+          .vocabularySize(256)
+          .width(16)
+          .layers(1)
+          .heads(2)
+          .feedForwardWidth(32)
+          .contextLength(16)
+          .build();
 
   private final Path directory;
   private final CertificateAuthority authority;
@@ -55,16 +63,15 @@ final class TlsFederation {
   }
 
   static JobSpec job(String name, int rounds, int cohort) {
-    return new JobSpec(
-        name,
-        11L,
-        rounds,
-        null,
-        MODEL,
-        null,
-        new LocalTraining(null, 0.1, null, null, null, null, 4, 1, null),
-        new RoundRules(cohort, 1.0, cohort, 60_000L, 30_000L, 20_000L, 60_000L, 1),
-        new UpdateRules(2.0, 1_000L, null));
+    return JobSpec.builder()
+        .name(name)
+        .seed(11L)
+        .rounds(rounds)
+        .model(MODEL)
+        .local(LocalTraining.builder().learningRate(0.1).batchSize(4).epochs(1).build())
+        .round(new RoundRules(cohort, 1.0, cohort, 60_000L, 30_000L, 20_000L, 60_000L, 1))
+        .update(new UpdateRules(2.0, 1_000L, null))
+        .build();
   }
 
   CoordinatorServer start(String home, int port, int runningJobs) {
@@ -83,9 +90,10 @@ final class TlsFederation {
                 new CoordinatorConfig.Listen("127.0.0.1", port),
                 directory.resolve(home).toString(),
                 CoordinatorConfig.TlsFiles.in(directory.resolve("authority").toString()),
-                new CoordinatorConfig.Admin(0),
+                new CoordinatorConfig.Admin(0, null, null),
                 new CoordinatorConfig.Limits(null, null, null, null, null, runningJobs, null),
                 spool,
+                null,
                 null,
                 null),
             options,

@@ -23,7 +23,6 @@ import picocli.CommandLine.Command;
       BenchAttentionCommand.class,
       BenchDecodeCommand.class,
       BenchDropoutCommand.class,
-      BenchAttackCommand.class,
       BenchFoldCommand.class,
       BenchResumeCommand.class,
       BenchRecoveryCommand.class,

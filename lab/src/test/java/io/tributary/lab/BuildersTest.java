@@ -1,9 +1,11 @@
 package io.tributary.lab;
 
-import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaModifier;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.tributary.client.AgentOptions;
 import io.tributary.client.SiteConfig;
 import io.tributary.client.SitePolicy;
@@ -14,11 +16,9 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.ModelSpec;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.tensor.Layout;
-import java.io.IOException;
 import java.lang.reflect.Method;
 import java.lang.reflect.RecordComponent;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -27,20 +27,22 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** The builders of the API's records. */
 class BuildersTest {
-  /** Their types are internal, so no new signature may name them. */
+  /** Their types are internal. */
   private static final List<String> WITHOUT_SETTER =
       List.of("AgentOptions.limits", "AgentOptions.crash");
 
-  static List<Class<?>> builders() throws IOException, ClassNotFoundException {
-    List<Class<?>> builders = new ArrayList<>();
-    for (String name : PublicClassesTest.lines("public-classes")) {
-      if (name.endsWith("$Builder")) {
-        builders.add(Class.forName("io.tributary." + name));
-      }
-    }
-    builders.remove(Layout.Builder.class); // It collects tensors, and sets no components.
-    builders.removeIf(builder -> !builder.getEnclosingClass().isRecord());
-    return builders;
+  static Stream<Class<?>> builders() {
+    return new ClassFileImporter()
+            .importPackages(
+                "io.tributary.common", "io.tributary.client", "io.tributary.coordinator")
+            .stream()
+            .filter(type -> type.getSimpleName().equals("Builder"))
+            .filter(type -> type.getEnclosingClass().filter(JavaClass::isRecord).isPresent())
+            .filter(type -> type.getModifiers().contains(JavaModifier.PUBLIC))
+            .<Class<?>>map(JavaClass::reflect)
+            .filter(
+                type ->
+                    type != Layout.Builder.class); // It collects tensors, and sets no components.
   }
 
   @ParameterizedTest
@@ -84,7 +86,7 @@ class BuildersTest {
   @Test
   void whatIsNotSetHasItsDefault() {
     assertThat(SitePolicy.builder().maxModelBytes(500L).build())
-        .isEqualTo(new SitePolicy(500L, null));
+        .isEqualTo(SitePolicy.builder().maxModelBytes(500L).build());
     assertThat(DataLimits.builder().heapBytes(1_000).build()).isEqualTo(DataLimits.forHeap(1_000));
     assertThat(AgentOptions.builder().untilDone(true).build())
         .isEqualTo(AgentOptions.standard().untilDone(true));

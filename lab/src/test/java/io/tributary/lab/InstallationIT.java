@@ -56,7 +56,7 @@ class InstallationIT {
   @Test
   @Tag("heavy")
   void theWheelRunsTheDemoAndLeavesNothingBehind() throws Exception {
-    sh("cp \"$wheel\" .; pip install --no-index *.whl; rm *.whl; touch installed");
+    sh("cp \"$wheel\" .; pip install --no-index --no-deps *.whl; rm *.whl; touch installed");
     sh("env/bin/tributary prepare; find cache -name '*.jsa' | grep .");
     assertThat(sh("find env -newer installed")).isEmpty();
     runsTheDemo("env");
@@ -68,13 +68,13 @@ class InstallationIT {
   @Tag("heavy")
   void whatPipBuildsFromGitRunsTheDemo() throws Exception {
     assumeTrue(Files.exists(ROOT.resolve(".git")), "needs a clone");
-    sh("pip install --no-index \"git+" + ROOT.toUri() + "\"");
+    sh("pip install --no-index --no-deps \"git+" + ROOT.toUri() + "\"");
     runsTheDemo("env");
   }
 
   @Test
   void theWheelNeedsJavaButNoPath() throws Exception {
-    sh("pip install --no-index \"$wheel\"");
+    sh("pip install \"$wheel\"; env/bin/python -c 'import cloudpickle'");
     assertThat(sh("fails env -u JAVA_HOME PATH=env/bin tributary demo"))
         .startsWith("tributary: no Java is on the PATH: install JDK 17")
         .endsWith("exit code 1\n");
@@ -105,7 +105,8 @@ class InstallationIT {
     Files.writeString(
         Files.createDirectories(directory.resolve("dist/bin")).resolve("tributary"),
         "#!/bin/sh\necho \"$0 on ${TRIBUTARY_PYTHON:-python3}\"; kill -PIPE $$");
-    sh("chmod +x dist/bin/*; cp -r \"$DIST/python\" dist; pip install --no-index dist/python/*");
+    sh(
+        "chmod +x dist/bin/*; cp -r \"$DIST/python\" dist; pip install --no-index --no-deps dist/python/*");
     assertThat(sh("fails env/bin/tributary"))
         .endsWith("dist/bin/tributary on python3\nexit code 141\n");
     sh("mv dist moved; cd env/lib/*/site-packages; touch torch.py");
@@ -124,7 +125,7 @@ class InstallationIT {
                 """
                 PYTHONPATH=$ROOT/python/build-backend "$PYTHON" -Bc 'import maven_backend as b; b.build_sdist(".")'
                 tar -tzf tributary-$version.tar.gz
-                JAVA_HOME=/nowhere fails pip install --no-index tributary-$version.tar.gz
+                JAVA_HOME=/nowhere fails pip install --no-index --no-deps tributary-$version.tar.gz
                 """))
         .contains("/PKG-INFO", "/mvnw", "/_core.py", "JAVA_HOME is /nowhere, which has no JDK")
         .doesNotContain("/target/", "Traceback");

@@ -15,8 +15,6 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,10 +44,8 @@ class ModuleRulesTest {
               List.of("common"),
               "training",
               List.of("common"),
-              "transformer",
-              List.of("common", "training"), // the names of release b11c14c
               "client",
-              List.of("common", "certs", "training", "transformer"),
+              List.of("common", "certs", "training"),
               "coordinator",
               List.of("common", "certs"),
               "simulation",
@@ -266,27 +262,5 @@ class ModuleRulesTest {
     SHIPPED.keySet().stream()
         .filter(module -> !module.equals("cli"))
         .forEach(module -> forbid(module, "picocli.."));
-  }
-
-  @Test
-  void noNewPublicSignatureExposesAnInternalType() throws IOException {
-    // The deprecated packages of b11c14c get no new signatures, and no other class may show them.
-    List<String> api =
-        PublicClassesTest.lines("public-classes").stream()
-            .filter(name -> !name.startsWith("transformer.") && !name.startsWith("common.update."))
-            .toList();
-    Set<String> exposed = ExposedTypes.in(classes, api);
-    Files.readAllLines(Path.of("../packaging/bom/exposed-before-checks")).forEach(exposed::remove);
-    assertThat(exposed)
-        .as("hide the member, or add the type to packaging/bom/public-classes")
-        .isEmpty();
-  }
-
-  @Test
-  void anInternalTypeIsFoundAlsoAsATypeArgument() {
-    assertThat(ExposedTypes.in(classes, List.of("coordinator.Jobs")))
-        .contains(
-            "coordinator.Jobs.list() coordinator.JobView",
-            "coordinator.Jobs.submit(JobSpec) common.job.JobSpec");
   }
 }

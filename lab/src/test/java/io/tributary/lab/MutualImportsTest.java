@@ -24,12 +24,10 @@ class MutualImportsTest {
   private static final Pattern CLASS =
       Pattern.compile("io\\.tributary\\.(?:[a-z0-9]+\\.)+[A-Z]\\w*");
 
-  /** Each pair that a released type or signature forces, with the reason. */
-  private static final Map<String, String> FORCED =
+  /** The pairs that remain, each with its cause. Add none. */
+  private static final Map<String, String> KNOWN =
       Map.of(
           "Approvals and ApprovalFiles", "The room returns the nested Approvals.Entry.",
-          "PrivacyAccount and SpendAccount",
-              "The room returns the nested PrivacyAccount.Statement.",
           "Rows and TableFiles", "Rows.ofTable hands the nested Rows.Header to the reader.",
           "CoordinatorCore and ServedJobs", "The room takes the nested Options and Ports.",
           "Checkpoint and CheckpointModel", "The room chooses by the nested Checkpoint.Family.",
@@ -41,10 +39,10 @@ class MutualImportsTest {
           "JobReader and HomeJobs", "JobReader.of returns this implementation of itself.");
 
   @Test
-  void classesImportEachOtherOnlyWhereAReleaseForcesIt() throws IOException {
+  void onlyTheKnownPairsImportEachOther() throws IOException {
     assertThat(pairs(mainSources()))
         .as("pass the inner class what it needs, or move the code to where it belongs")
-        .containsExactlyInAnyOrderElementsOf(FORCED.keySet());
+        .containsExactlyInAnyOrderElementsOf(KNOWN.keySet());
   }
 
   @Test

@@ -3,7 +3,6 @@ package io.tributary.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.tributary.cli.Main;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,104 +12,117 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
-/** The commands of a release's own tutorials and guides do today what they did in that release. */
+/** The commands, Python and Java of the newest release's guides run unchanged on this build. */
 @Tag("slow")
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 class ReleasedGuidesIT {
-  private static final Release FIRST_RECORDED = new Release("f0be87fc");
+  private static final Path GUIDES = Path.of("releases/guides");
 
   @TempDir Path directory;
 
-  static List<Release> recorded() throws IOException {
-    return Release.all().stream().dropWhile(each -> !each.equals(FIRST_RECORDED)).toList();
-  }
+  @Test
+  void theNewestReleasesGuidesRunUnchanged() throws Exception {
+    Path record = GUIDES.resolve(newest() + ".commands");
+    assertThat(record).as("run lab/releases/guides/guard.py record").exists();
 
-  static List<Release> older() throws IOException {
-    return recorded().subList(0, recorded().size() - 1);
+    check(record, GUIDES.resolve("breaks"), Path.of("../CHANGELOG.md"), 0);
   }
 
   @Test
-  void theNewestReleasesCommandsKeepTheirExitCodesKeysAndColumns() throws Exception {
-    Release newest = recorded().get(recorded().size() - 1);
-    replay(newest, newest.recorded(".commands"), 0);
-  }
-
-  @ParameterizedTest
-  @MethodSource("older")
-  @Tag("heavy")
-  void soDoThoseOfOlderReleases(Release release) throws Exception {
-    // Since 0.3.0 a table's draft is solved, so it has no updates to describe. The upgrade guide
-    // says how to train it.
-    List<String> lost =
-        release.equals(FIRST_RECORDED)
-            ? List.of(
-                "keys stdout/status/history[]/sites[]/metrics: lost training-loss training-loss-nats-per-token",
-                "keys stdout/contributors[]: lost weightShare",
-                "keys stdout/tensors[]: lost bytes name shape",
-                "keys stdout/tensors[]: lost bytes name shape")
-            : List.of();
-
-    assertThat(replay(release, release.recorded(".commands"), lost.isEmpty() ? 0 : 1).lines())
-        .filteredOn(line -> !line.startsWith("BREAK "))
-        .map(String::strip)
-        .isEqualTo(lost);
-  }
-
-  @ParameterizedTest
-  @MethodSource("recorded")
-  void theCommandsThatAreNotRunAreStillParsed(Release release) throws IOException {
-    assertThat(Files.readAllLines(release.recorded(".commands")))
-        .filteredOn(line -> line.startsWith("parse "))
-        .isNotEmpty()
-        .allSatisfy(
-            line -> {
-              String[] words = line.replaceAll("^parse tributary | # .*", "").split(" ", -1);
-              assertThat(Main.commandLine(words).parseArgs(words).hasSubcommand()).isTrue();
-            });
-  }
-
-  @Test
-  void plantedBreaksAndCommandsThatARecordLeavesOutAreFound() throws Exception {
-    String planted =
+  void plantedBreaksAndMistakesInTheirListAreFound() throws Exception {
+    String record =
         """
+        page planted
         sh cp "$EXAMPLES"/patients/* .
         run tributary simulate --job job.yaml --data north.csv --sites 2 --rounds 1 --out run
             exit: 0
             files: gone.csv rounds.csv
-            columns rounds.csv: attempt,round
-            keys rounds.jsonl/sites[]: site vanished
+            columns rounds.csv: attempt,round,dropped-column
+            keys rounds.jsonl/sites[]: excused site vanished
         run tributary client data --config north.yaml --job job.yaml --output json
-            keys stdout: renamed rows
+            keys stdout: renamed rows unexplained
         run tributary predict --model run --data new.csv
             exit: 3
+        parse tributary serve --removed-flag # Planted.
+            exit: 0
+        sh echo 'import tributary; tributary.simulate' | run_python
+            exit: 0
+        sh echo 'import tributary; tributary.removed' | run_python
+            exit: 0
+        sh echo 'TrainedModel.open(Path.of("run"));' | run_java
+            exit: 0
+        sh echo 'TrainedModel.removed();' | run_java
+            exit: 0
         """;
-    assertThat(replay(FIRST_RECORDED, Files.writeString(directory.resolve("record"), planted), 1))
+    String breaks =
+        """
+        Read the new key.
+            *: keys rounds.jsonl/sites[]: lost excused
+            *: lost repaired
+        Only an earlier release says this.
+            *: lost unexplained
+        """;
+    String changelog =
+        """
+        # Changelog
+        ## Next
+        Read the new key.
+        ## Last
+        Only an earlier release says this.
+        """;
+
+    String said =
+        check(
+            Files.writeString(directory.resolve(newest() + ".commands"), record),
+            Files.writeString(directory.resolve("breaks"), breaks),
+            Files.writeString(directory.resolve("CHANGELOG.md"), changelog),
+            1);
+
+    assertThat(said)
         .contains(
             "files: lost gone.csv\n",
-            "but they were 'attempt,round'",
+            "columns rounds.csv: lost dropped-column\n",
+            "but they were 'attempt,round,dropped-column'",
             "keys rounds.jsonl/sites[]: lost vanished\n",
             "keys stdout: lost renamed\n",
             "exit code 0, but it was 3",
-            "hospitals: no step runs this, or says why it is only parsed: tributary certs init\n");
+            "--removed-flag # Planted.: exit code 2",
+            "tributary.removed' | run_python: exit code 1",
+            "TrainedModel.removed();' | run_java: exit code 1",
+            "listed, but nothing breaks so: *: lost repaired\n",
+            "lacks the upgrade step 'Only an earlier release says this.'",
+            "README: no step runs this, or says why it is only parsed: tributary demo\n",
+            "hospitals: no step runs this, or says why it is only parsed: tributary certs init\n",
+            "paper: no step runs \"$BLOCKS\"/paper-2.py\n",
+            "from-dl4j: no step runs \"$BLOCKS\"/from-dl4j-4.java\n",
+            "python: no step runs \"$EXAMPLES\"/python/digits.ipynb\n")
+        .doesNotContain("excused", "Read the new key.", "tributary.simulate'", "TrainedModel.open");
   }
 
-  private String replay(Release release, Path commands, int exitCode) throws Exception {
+  private static String newest() throws IOException {
+    List<Release> all = Release.all();
+    return all.get(all.size() - 1).commit();
+  }
+
+  private String check(Path record, Path breaks, Path changelog, int exitCode) throws Exception {
+    String python = System.getenv("TRIBUTARY_TEST_TRANSFORMERS");
     assumeTrue(
-        new ProcessBuilder("git", "cat-file", "-e", release.commit()).start().waitFor() == 0,
+        python != null, "TRIBUTARY_TEST_TRANSFORMERS names no Python with the guides' libraries");
+    assumeTrue(
+        new ProcessBuilder("git", "cat-file", "-e", newest()).start().waitFor() == 0,
         "this checkout has no history");
     Path said = directory.resolve("said");
     Process process =
         new ProcessBuilder(
-                System.getenv().getOrDefault("TRIBUTARY_TEST_PYTHON", "/usr/bin/python3"),
+                python,
                 "-B",
-                "releases/guides/guard.py",
+                GUIDES.resolve("guard.py").toString(),
                 "check",
-                release.commit(),
                 System.getProperty("tributary.dist"),
-                commands.toString())
+                record.toString(),
+                breaks.toString(),
+                changelog.toString())
             .redirectErrorStream(true)
             .redirectOutput(said.toFile())
             .start();

@@ -8,9 +8,9 @@ import io.tributary.certs.CertificateAuthority;
 import io.tributary.client.AgentEnding;
 import io.tributary.client.AgentOptions;
 import io.tributary.client.ClientAgent;
-import io.tributary.client.PrivacyAccount;
 import io.tributary.client.SiteConfig;
 import io.tributary.client.SiteRestore;
+import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.common.tls.SiteName;
@@ -132,7 +132,7 @@ class RestoredBackupTest {
   }
 
   private double spent() throws IOException {
-    return PrivacyAccount.read(site(1)).statement().spent();
+    return SpendAccount.read(site(1)).statement().spent();
   }
 
   @Test

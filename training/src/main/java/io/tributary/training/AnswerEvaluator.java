@@ -238,6 +238,6 @@ final class AnswerEvaluator {
             : new RightAnswers(
                 rightAnswers,
                 wholeAnswers,
-                wholeCalls == 0 ? null : new RightAnswers(rightCalls, wholeCalls)));
+                wholeCalls == 0 ? null : new RightAnswers(rightCalls, wholeCalls, null)));
   }
 }

@@ -424,23 +424,6 @@ public final class TrainingEngine implements AutoCloseable {
     return Objects.requireNonNull(job, "class weights and DP-SGD need use(job), not use(model)");
   }
 
-  /**
-   * Gives what the frozen encoder of the model in use makes of each example, with its class.
-   *
-   * @param progress called before each text that other threads encode
-   */
-  public void encode(
-      float[] base, Examples examples, Runnable progress, ObjIntConsumer<float[]> each) {
-    load(base, 1, false);
-    encodeAhead(() -> examples, progress);
-    TokenBatch one = TokenBatch.of(config, 1);
-    for (int i = 0; i < examples.count(); i++) {
-      one.clear();
-      examples.fill(i, one, 0);
-      each.accept(frozen.features(one), one.target(0));
-    }
-  }
-
   /** Scores so many examples at a time with the model in use, until the engine's next task. */
   public TextScorer scorer(float[] parameters, int examples) {
     int batchSize = examples == 1 || BatchPacker.mixesTexts(config) ? 1 : evaluationBatch(examples);

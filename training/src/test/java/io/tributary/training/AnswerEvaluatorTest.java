@@ -70,10 +70,10 @@ class AnswerEvaluatorTest {
 
     judge.add(ECHO, alwaysZero, batch);
 
-    assertThat(judge.evaluation().rightAnswers()).isEqualTo(new RightAnswers(2, 3));
+    assertThat(judge.evaluation().rightAnswers()).isEqualTo(new RightAnswers(2, 3, null));
     assertThat(AnswerEvaluator.ofEachSequence(config, ECHO, alwaysZero, batch))
         .map(Evaluation::rightAnswers)
-        .containsExactly(new RightAnswers(1, 2), new RightAnswers(1, 1), null);
+        .containsExactly(new RightAnswers(1, 2, null), new RightAnswers(1, 1, null), null);
   }
 
   @Test

@@ -25,7 +25,14 @@ import org.junit.jupiter.params.provider.EnumSource;
 class FrozenHeadTest {
   private static final double RATE = 0.05;
   private static final LocalTraining LOCAL =
-      new LocalTraining(null, RATE, null, null, 0.1, 0.5, 3, null, 7).withProximalMu(0.3);
+      LocalTraining.builder()
+          .learningRate(RATE)
+          .weightDecay(0.1)
+          .gradientClippingNorm(0.5)
+          .batchSize(3)
+          .steps(7)
+          .build()
+          .withProximalMu(0.3);
   private static final ParameterUpdate.Moments MOMENTS =
       new ParameterUpdate.Moments(0.9, 0.99, 1e-2);
 

@@ -48,7 +48,14 @@ class GpuStepTest {
 
   private static float[] afterOneStep(float[] parameters, float[] gradient) {
     // A large epsilon: with a tiny one, AdamW turns rounding noise of a zero gradient into steps.
-    LocalTraining local = new LocalTraining(null, 0.01, null, null, 0.1, 1.0, 3, null, 1);
+    LocalTraining local =
+        LocalTraining.builder()
+            .learningRate(0.01)
+            .weightDecay(0.1)
+            .gradientClippingNorm(1.0)
+            .batchSize(3)
+            .steps(1)
+            .build();
     float[] moved = parameters.clone();
     new ParameterUpdate(
             TinyModel.CONFIG.layout(),

@@ -102,7 +102,15 @@ class ParameterUpdateTest {
   @Test
   void whatAnEarlierTaskLeftInTheMomentsIsNeitherUsedNorSaved() throws IOException {
     Layout large = Layout.builder().add("bias", ZEROS, 3).add("matrix", ZEROS, 5, 1000).build();
-    LocalTraining local = new LocalTraining(Optimizer.ADAMW, 0.1, null, null, 0.1, 1.0, 1, null, 1);
+    LocalTraining local =
+        LocalTraining.builder()
+            .optimizer(Optimizer.ADAMW)
+            .learningRate(0.1)
+            .weightDecay(0.1)
+            .gradientClippingNorm(1.0)
+            .batchSize(1)
+            .steps(1)
+            .build();
     List<List<float[]>> outcomes = new ArrayList<>();
     for (float left : new float[] {0, 7}) {
       float[] p = new float[large.parameterCount()];
@@ -245,7 +253,14 @@ class ParameterUpdateTest {
 
   private static ParameterUpdate proximal(double mu, double rate, double clip, float[] start) {
     LocalTraining local =
-        new LocalTraining(Optimizer.SGD, rate, null, null, 0.0, clip, 1, null, 1)
+        LocalTraining.builder()
+            .optimizer(Optimizer.SGD)
+            .learningRate(rate)
+            .weightDecay(0.0)
+            .gradientClippingNorm(clip)
+            .batchSize(1)
+            .steps(1)
+            .build()
             .withProximalMu(mu);
     return new ParameterUpdate(LAYOUT, local, rate, start);
   }
@@ -254,7 +269,14 @@ class ParameterUpdateTest {
       Optimizer optimizer, double rate, double decay, double clip) {
     return new ParameterUpdate(
         LAYOUT,
-        new LocalTraining(optimizer, rate, null, null, decay, clip, 1, null, 1),
+        LocalTraining.builder()
+            .optimizer(optimizer)
+            .learningRate(rate)
+            .weightDecay(decay)
+            .gradientClippingNorm(clip)
+            .batchSize(1)
+            .steps(1)
+            .build(),
         rate,
         new float[5]);
   }

@@ -51,7 +51,14 @@ class TrainingEngineTest {
     // A large epsilon: with a tiny one, AdamW turns rounding noise of a zero gradient into steps.
     engine.moments = new ParameterUpdate.Moments(0.9, 0.99, 1e-2);
     LocalTraining local =
-        new LocalTraining(null, 0.01, null, null, 0.1, 0.5, 3, null, 2).withProximalMu(mu);
+        LocalTraining.builder()
+            .learningRate(0.01)
+            .weightDecay(0.1)
+            .gradientClippingNorm(0.5)
+            .batchSize(3)
+            .steps(2)
+            .build()
+            .withProximalMu(mu);
     float[] base = TinyModel.weights(CONFIG, 1);
     List<Double> losses = new ArrayList<>();
     TrainingResult result =
@@ -102,7 +109,14 @@ class TrainingEngineTest {
     double before = Double.POSITIVE_INFINITY;
     for (double mu : new double[] {0, 0.3, 1, 3}) {
       LocalTraining local =
-          new LocalTraining(LocalTraining.Optimizer.SGD, 0.1, null, null, 0.0, 1e9, 4, null, 20)
+          LocalTraining.builder()
+              .optimizer(LocalTraining.Optimizer.SGD)
+              .learningRate(0.1)
+              .weightDecay(0.0)
+              .gradientClippingNorm(1e9)
+              .batchSize(4)
+              .steps(20)
+              .build()
               .withProximalMu(mu);
       float[] trained = train(base, local, 5).parameters();
       double moved = 0;
@@ -117,7 +131,7 @@ class TrainingEngineTest {
   @Test
   @Tag("slow")
   void sameSeedGivesTheSameBitsAndTrainingLearns() {
-    LocalTraining local = new LocalTraining(null, 0.01, null, null, null, null, 4, 5, null);
+    LocalTraining local = LocalTraining.builder().learningRate(0.01).batchSize(4).epochs(5).build();
     float[] base = TinyModel.weights(CONFIG, 1);
     Evaluation before = engine.evaluate(base, data, done -> {}, () -> {});
     TrainingResult first = train(base, local, 5);
@@ -209,7 +223,7 @@ class TrainingEngineTest {
   }
 
   private static LocalTraining epochs(int batchSize, int epochs) {
-    return new LocalTraining(null, 1.0, null, null, null, null, batchSize, epochs, null);
+    return LocalTraining.builder().learningRate(1.0).batchSize(batchSize).epochs(epochs).build();
   }
 
   @Test

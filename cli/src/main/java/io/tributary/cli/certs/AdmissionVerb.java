@@ -48,7 +48,7 @@ abstract class AdmissionVerb extends AuthorityVerb {
     if (route.isIngress()) {
       err()
           .println(
-              "A site of an older release must upgrade first. If the ingress has a certificate of"
+              "If the ingress has a certificate of"
                   + " your organisation's own CA, the site adds --https-ca FILE.");
     }
     return route.address();

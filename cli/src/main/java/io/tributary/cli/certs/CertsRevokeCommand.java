@@ -38,8 +38,7 @@ final class CertsRevokeCommand extends AuthorityVerb {
     if (register.isInherited()) {
       err()
           .println(
-              "A coordinator of the first 0.1.0 ignores revocations: upgrade it first. The"
-                  + " revocation list lacks certificates that that release issued.");
+              "The revocation list lacks the certificates that were issued before this pki had an issuer.");
     }
     out()
         .println(

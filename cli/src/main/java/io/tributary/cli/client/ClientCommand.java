@@ -193,7 +193,7 @@ final class ClientCommand extends Noun {
           "state either --job FILE, or a job that `tributary client jobs` shows");
       SiteConfig site = site();
       FileAtSite file = offered == null ? new FileAtSite(job) : null;
-      JobSpec stated = file == null ? null : file.jobFor(site, err());
+      JobSpec stated = file == null ? null : file.job();
       Optional.ofNullable(file).flatMap(of -> of.poolingAdvice(site)).ifPresent(err()::println);
       if (stated != null && !asOffered(stated, site).equals(stated)) {
         return explainValidation(site, asOffered(stated, site));
@@ -347,7 +347,10 @@ final class ClientCommand extends Noun {
               finished.digest(),
               approved ? "approved" : "refused",
               Audit.user(),
-              reason),
+              reason,
+              null,
+              null,
+              null),
           !approved);
     }
 
@@ -422,7 +425,7 @@ final class ClientCommand extends Noun {
     @Override
     public Integer call() {
       FileAtSite file = job == null ? null : new FileAtSite(job);
-      JobSpec spec = file == null ? null : asOffered(file.jobFor(site(), err()), site());
+      JobSpec spec = file == null ? null : asOffered(file.job(), site());
       Usage.require(
           spec == null || dataset == null || dataset.equals(spec.dataset()),
           "--dataset is "

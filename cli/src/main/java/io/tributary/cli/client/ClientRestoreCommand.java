@@ -1,7 +1,6 @@
 package io.tributary.cli.client;
 
 import io.tributary.cli.options.SiteQuestion;
-import io.tributary.client.PrivacyAccount;
 import io.tributary.client.SiteConfig;
 import io.tributary.client.SiteRestore;
 import io.tributary.client.internal.privacy.SpendAccount;
@@ -27,7 +26,7 @@ final class ClientRestoreCommand extends SiteQuestion {
     SiteConfig site = site();
     List<String> charged = SiteRestore.accept(site, Clock.systemUTC());
     SpendAccount account = SpendAccount.read(site);
-    PrivacyAccount.Statement now = account.statement(account.mostSpentDataset());
+    SpendAccount.Statement now = account.statement(account.mostSpentDataset());
     return output.print(
         new Accepted(charged, now.spent(), now.budget()),
         out ->

@@ -38,7 +38,7 @@ final class CompareCommand extends SiteQuestion {
   @Option(
       names = "--job",
       description =
-          "The job's YAML file. It is needed only if an earlier release received the model.")
+          "The job's YAML file. It is needed only if the model's directory has no job.json.")
   private @Nullable Path job;
 
   @Option(

@@ -3,16 +3,13 @@ package io.tributary.cli.client;
 import io.tributary.client.SiteConfig;
 import io.tributary.client.SitePolicy;
 import io.tributary.client.internal.consent.PolicyChecks;
-import io.tributary.common.base.FineTuningDefaults;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
-import io.tributary.common.exchange.Exchanges;
+import io.tributary.common.base.TrainedTable;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.older.EarlierDefaults;
 import io.tributary.common.program.Trait;
 import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.jobs.StatedJobs;
-import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.Optional;
 
@@ -40,7 +37,6 @@ final class FileAtSite {
     SitePolicy policy = site.forDataset(job.dataset()).policy();
     return Trait.EXACT_TABLE_MODEL.holdsFor(job)
             && !Trait.POOLED_CELLS.holdsFor(job)
-            && stated.takes(FineTuningDefaults.NewDefault.POOLED_CELLS)
             && !Boolean.FALSE.equals(policy.pooledCells())
             && PolicyChecks.objectionToModel(policy, job).isEmpty()
         ? Optional.of(
@@ -49,26 +45,8 @@ final class FileAtSite {
         : Optional.empty();
   }
 
-  /** Returns the job with the newest defaults that a site's policy allows, or else with today's. */
-  JobSpec jobFor(SiteConfig site, PrintWriter warnings) {
-    SitePolicy policy = site.forDataset(job.dataset()).policy();
-    Optional<String> objection = PolicyChecks.objectionToModel(policy, job);
-    // A coordinator never gives up shared noise for a site that does not allow it.
-    if (objection.isEmpty()
-        || !objection.equals(PolicyChecks.objectionToModel(policy, Exchanges.withOwnNoise(job)))) {
-      return job;
-    }
-    Submission all = StatedJobs.withMergedFallbacks(EarlierDefaults.withFallbacks(stated, job));
-    Optional<JobSpec> allowed =
-        all.fallbacks().stream()
-            .filter(other -> PolicyChecks.objectionToModel(policy, other).isEmpty())
-            .findFirst();
-    allowed.ifPresent(
-        other ->
-            warnings.println(
-                "warning: This site declines the job with today's defaults, because %s. What follows has earlier defaults for %s, which a coordinator offers then."
-                    .formatted(objection.get(), String.join(", ", all.changedKeys(other)))));
-    return allowed.orElse(job);
+  JobSpec job() {
+    return job;
   }
 
   /**
@@ -76,8 +54,8 @@ final class FileAtSite {
    * solving it.
    */
   Optional<JobSpec> trainedInstead(JobSpec asked) {
-    return asked.equals(job) && Trait.EXACT_TABLE_MODEL.holdsFor(job)
-        ? EarlierDefaults.withFallbacks(stated, job).fallbacks().stream().findFirst()
+    return asked.equals(job)
+        ? TrainedTable.inPlaceOf(Submission.of(stated, job))
         : Optional.empty();
   }
 }

@@ -1,6 +1,5 @@
 package io.tributary.cli.demo;
 
-import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonInclude;
 
 /**
@@ -30,10 +29,10 @@ public record DemoResult(
     int sitesStarted,
     int sitesKilled,
     int sitesRejoined,
-    @JsonAlias("heldOutNatsPerByteInitial") double heldOutLossInitial,
-    @JsonAlias("heldOutNatsPerByteFinal") double heldOutLossFinal,
+    double heldOutLossInitial,
+    double heldOutLossFinal,
     String largestSite,
-    @JsonAlias("largestSiteAloneNatsPerByte") Double largestSiteAloneLoss,
+    Double largestSiteAloneLoss,
     String modelDigest,
     String modelDirectory,
     long bytesUp,

@@ -21,8 +21,8 @@ import java.util.zip.GZIPInputStream;
 import java.util.zip.ZipException;
 
 /**
- * Files that a demo needs and does not bring: downloaded, or fetched by a package manager, checked
- * by their SHA-256, and kept for the next time.
+ * Files that a demo needs and does not bring: downloaded, or fetched by a command, checked by their
+ * SHA-256, and kept for the next time.
  */
 public final class FetchedFiles {
   private static final long LONGEST_FETCH_SECONDS = 600;

@@ -191,7 +191,6 @@ public final class HeartsDemo extends Demo<HeartsDemo.Result> {
               sites,
               "AUC",
               Scores::auc,
-              0,
               directory);
         });
   }

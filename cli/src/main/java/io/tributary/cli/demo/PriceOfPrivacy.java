@@ -4,9 +4,9 @@ import static io.tributary.common.config.UserErrorException.usage;
 
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
-import io.tributary.client.PrivacyAccount;
 import io.tributary.client.SharedMemory;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.internal.terms.PrivateTerms;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.ModelTrainer;
@@ -37,9 +37,8 @@ import java.util.stream.Collectors;
  * site.
  *
  * @param score its name
- * @param featureSeconds spent once, before all simulations
  */
-public record PriceOfPrivacy(String score, List<Row> rows, double featureSeconds) {
+public record PriceOfPrivacy(String score, List<Row> rows) {
   private static final int SEEDS = 3;
   private static final double DELTA = 1e-5;
 
@@ -60,7 +59,6 @@ public record PriceOfPrivacy(String score, List<Row> rows, double featureSeconds
       SortedMap<SiteName, SiteData> sites,
       String score,
       ToDoubleFunction<Scores> of,
-      double featureSeconds,
       Path directory)
       throws IOException {
     List<Double> epsilons =
@@ -69,7 +67,7 @@ public record PriceOfPrivacy(String score, List<Row> rows, double featureSeconds
     demo.say(
         "%n%s on the validation records of all %d sites, higher is better. Simulated; delta %s; the"
             + " noise is new in every run.",
-        score, sites.size(), PrivacyAccount.shown(DELTA));
+        score, sites.size(), PrivateTerms.shown(DELTA));
     demo.say("%-9s %7s %7s   %-19s %s", "epsilon", "mean", "lost", "three seeds", "seconds a run");
     Counted shown = new Counted();
     LiveLine.show(shown);
@@ -121,7 +119,7 @@ public record PriceOfPrivacy(String score, List<Row> rows, double featureSeconds
     }
     LiveLine.finish();
     demo.say("A smaller epsilon protects each record better: docs/reference/privacy.md.");
-    return new PriceOfPrivacy(score, rows, featureSeconds);
+    return new PriceOfPrivacy(score, rows);
   }
 
   static PrivacyRules rules(double epsilon) {

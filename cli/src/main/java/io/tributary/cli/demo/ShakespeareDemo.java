@@ -100,7 +100,13 @@ public final class ShakespeareDemo extends Demo<DemoResult> {
         Kinds.with(plain, "round", patient),
         "privacy",
         new PrivacyRules(
-            null, null, null, true, sites.stream().limit(PrivacyRules.MOST_MEMBERS).toList()));
+            null,
+            null,
+            null,
+            true,
+            sites.stream().limit(PrivacyRules.MOST_MEMBERS).toList(),
+            null,
+            null));
   }
 
   private Map<String, byte[]> texts() throws IOException {

@@ -3,7 +3,6 @@ package io.tributary.cli.job;
 import io.tributary.certs.SiteRegister;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
-import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.tls.PeerIdentity;
@@ -11,7 +10,6 @@ import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.JobReader;
 import io.tributary.coordinator.internal.views.BegunJobs;
 import io.tributary.coordinator.store.ImportedModels;
-import io.tributary.coordinator.store.StoredFallbacks;
 import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.jobs.StatedJobs;
 import java.io.PrintWriter;
@@ -31,20 +29,25 @@ public final class DefaultCohort {
   private DefaultCohort() {}
 
   /**
-   * For one that is about to start: the sites of its authority, unless the job is in its home
-   * already and has its number.
+   * For one that is about to start: the sites of its authority. A job that is in its home already
+   * goes on as it was stored.
    */
   public static Submission atStart(Path file, CoordinatorConfig coordinator, PrintWriter notes) {
     StatedJob stated = StatedJobs.read(file);
-    Path home = Path.of(coordinator.home());
-    return StatedJobs.withMergedFallbacks(
+    Optional<Submission> begun =
+        BegunJobs.like(stated, () -> JobReader.of(Path.of(coordinator.home())));
+    Submission written =
         StatedJobs.submission(
             stated,
             () ->
-                earlier(stated.keys().path("name").asText(), home)
+                begun
+                    .map(stored -> stored.job().round().cohort())
                     .orElseGet(() -> said(enrolled(coordinator), notes)),
-            job -> startOf(job, coordinator),
-            BegunJobs.like(stated, () -> JobReader.of(home))));
+            job -> startOf(job, coordinator));
+    return begun
+        .filter(written::goesOnWith)
+        .map(stored -> written.with(stored.job()))
+        .orElse(written);
   }
 
   /**
@@ -70,8 +73,7 @@ public final class DefaultCohort {
         },
         job ->
             here.flatMap(coordinator -> startOf(job, coordinator))
-                .or(() -> startOf(job, jobs.get())),
-        BegunJobs.like(stated, jobs));
+                .or(() -> startOf(job, jobs.get())));
   }
 
   private static Optional<ModelConfig> startOf(JobSpec job, CoordinatorConfig coordinator) {
@@ -84,20 +86,6 @@ public final class DefaultCohort {
         .filter(earlier -> job.model().initialWeights().equals(earlier.modelDigest()))
         .findFirst()
         .map(earlier -> coordinator.spec(earlier.job()).modelConfig());
-  }
-
-  private static Optional<Integer> earlier(String name, Path home) {
-    try {
-      JobReader jobs = JobReader.of(home);
-      return Optional.of(
-          new StoredFallbacks(home)
-              .asSubmitted(jobs.job(name).job().runId(), jobs.spec(name))
-              .job()
-              .round()
-              .cohort());
-    } catch (UserErrorException e) {
-      return Optional.empty(); // a new home or a new job; the start reports anything else
-    }
   }
 
   private static int enrolled(CoordinatorConfig coordinator) {

@@ -237,7 +237,7 @@ public final class FineTuningDraft {
 
   private static List<String> checked(List<String> classes, Path from) {
     try {
-      return new DataRules(null, null, classes).classes();
+      return DataRules.builder().classes(classes).build().classes();
     } catch (IllegalArgumentException e) {
       throw usage(
           "a label of %s cannot be a class (%s): rename it, or map it by data.labels in the file of --config. For several labels in a cell, add --objective multi-label"

@@ -31,11 +31,9 @@ final class JobCheckCommand extends JobQuestion {
 
   @Override
   public Integer call() {
-    Submission submission = StatedJobs.withMergedFallbacks(resolve(StatedJobs.read(job)));
+    Submission submission = resolve(StatedJobs.read(job));
     JobSpec spec = submission.job();
-    PlanView plan =
-        AskedPlans.of(submission, coordinator(), /* asksStewards= */ true)
-            .orElseGet(() -> AskedPlans.ofOlder(submission, coordinator()));
+    PlanView plan = AskedPlans.of(submission, coordinator(), /* asksStewards= */ true);
 
     // The keys of the JSON are the sites, so these lines stand beside it.
     PrintWriter notes = output.json() ? err() : out();

@@ -65,7 +65,7 @@ final class JobCloneCommand extends JobQuestion {
       names = "--unset",
       paramLabel = "KEY",
       description =
-          "Remove a key from the job's file, so that it has its default. Not so for a fine-tuning job that an earlier release stored: use --set there. May be repeated.")
+          "Remove a key from the job's file, so that it has its default. May be repeated.")
   private List<String> unset = List.of();
 
   @Option(
@@ -85,7 +85,7 @@ final class JobCloneCommand extends JobQuestion {
   public Integer call() {
     Usage.require(!print || !waiting.wanted, "--print submits nothing: leave out --wait");
     JobReader jobs = jobs();
-    Submission stored = stored(jobs);
+    Submission stored = BegunJobs.named(source, jobs);
     Submission job =
         JobChanges.clone(
             stored,
@@ -94,7 +94,7 @@ final class JobCloneCommand extends JobQuestion {
             edited -> {
               StatedJob stated =
                   fromHead
-                      ? edited.continuing(stored.stated().orElseThrow(), stored.job())
+                      ? edited.continuing(stored.stated().orElse(edited), stored.job())
                       : edited;
               return print ? resolve(stated, stored.job().round()::cohort) : resolve(stated);
             },
@@ -121,17 +121,6 @@ final class JobCloneCommand extends JobQuestion {
       LoggerFactory.getLogger(JobCloneCommand.class)
           .debug("a steward may not read the history; submitting warns too", e);
     }
-  }
-
-  private Submission stored(JobReader jobs) {
-    Submission stored = BegunJobs.named(source, jobs);
-    return print || !Submission.hasDefaults(stored.job())
-        ? stored
-        : new Submission(
-            stored.job(),
-            coordinator().fallbacks(source),
-            coordinator().openKeys(source),
-            stored.stated());
   }
 
   private Map<String, String> changes(JobReader jobs, Submission stored) {

@@ -2,14 +2,10 @@ package io.tributary.cli.job;
 
 import io.tributary.cli.Noun;
 import io.tributary.cli.Verb;
-import io.tributary.common.base.StatedJob;
-import io.tributary.common.config.UserErrorException;
 import io.tributary.common.page.ReportOrigin;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobSheet;
-import io.tributary.coordinator.JobView;
-import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.training.jobs.StatedJobs;
 import java.nio.file.Path;
@@ -65,23 +61,7 @@ final class JobCommand extends Noun {
 
     @Override
     public Integer call() {
-      return start(waiting, () -> submitFile(StatedJobs.read(job)));
-    }
-
-    private JobView submitFile(StatedJob stated) {
-      try {
-        return submit(StatedJobs.withMergedFallbacks(resolve(stated)));
-      } catch (UserErrorException e) {
-        if (stated.continuedWeights() == null
-            || !String.valueOf(e.getMessage()).startsWith("model.initial-weights")) {
-          throw e;
-        }
-        err()
-            .println(
-                BestRound.WARNING
-                    + "The coordinator cannot continue this model, perhaps because it is older. So the model becomes a new base, and with other classes its head starts from chance.");
-        return submit(resolve(StatedJobs.withMergedBase(stated)));
-      }
+      return start(waiting, () -> submit(resolve(StatedJobs.read(job))));
     }
   }
 

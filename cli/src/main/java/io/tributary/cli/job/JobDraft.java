@@ -42,27 +42,11 @@ public final class JobDraft {
   static final String WARNING = "# WARNING: ";
   static final String EACH_SITE = "# each site must set ";
 
-  /**
-   * Sites up to 0.3.0 refuse a plain job that lacks one of their classes, so a draft must list them
-   * all.
-   */
+  /** A site leaves out the rows of a class that the job lacks, so a draft lists them all. */
   static final String RARE_CLASSES =
       "the draft lists them as classes, which every site and every user of the model will see. Check for typing errors and totals (--footer-rows), merge them by data.labels, or take them out of a private job";
 
   private JobDraft() {}
-
-  /**
-   * The text of a valid job.
-   *
-   * @param name null for one after the label
-   * @param sites null to take all
-   * @param warnings takes those that name files and cells, and so do not belong in a job
-   * @throws UserErrorException if the table makes none
-   */
-  public static String of(
-      Table table, String labelName, String name, Integer sites, Consumer<DataProblem> warnings) {
-    return of(table, table.source().person(), labelName, null, name, sites, warnings);
-  }
 
   static String of(
       Table table,

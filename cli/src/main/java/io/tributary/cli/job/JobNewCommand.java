@@ -203,11 +203,12 @@ final class JobNewCommand extends Verb {
     Usage.require(
         !asksForTexts,
         "--text and --model are for texts: they do not go with --from-statistics, --decimal-comma or --resize");
+    // A file that cannot be read may be why no label was found.
+    Table table = from == null ? null : tables.read(from);
     Usage.require(
         label != null,
         "--label is missing: name the column to predict, or for texts their column by --text. To learn written answers, name --prompt-column and --completion-column");
     String job;
-    Table table = from == null ? null : tables.read(from);
     if (table != null) {
       job = JobDraft.of(table, person(), label, objective, name, sites, this::warn);
     } else {

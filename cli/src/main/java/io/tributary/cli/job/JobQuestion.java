@@ -213,7 +213,12 @@ abstract class JobQuestion extends CoordinatorQuestion {
       JobSpec spec = jobs().spec(job.job().job());
       JobDetails withoutNotes =
           new JobDetails(
-              job.job(), job.status(), List.of(), job.contributors(), job.externalValidation());
+              job.job(),
+              job.status(),
+              List.of(),
+              job.contributors(),
+              job.externalValidation(),
+              List.of());
       show(
           job,
           job.status(),
@@ -245,23 +250,14 @@ abstract class JobQuestion extends CoordinatorQuestion {
 
   /** Shows the plan, and returns the job to submit. */
   private Submission agreed(Submission job) {
-    Optional<PlanView> asked = Optional.empty();
+    PlanView plan;
     try {
-      asked =
-          AskedPlans.of(job, coordinator(), /* asksStewards= */ false)
-              .or(
-                  () ->
-                      Optional.of(job)
-                          .filter(any -> job.job().protectsRecords())
-                          .map(any -> AskedPlans.ofOlder(job, coordinator())));
+      plan = AskedPlans.of(job, coordinator(), /* asksStewards= */ false);
     } catch (UserErrorException e) {
       LoggerFactory.getLogger(JobQuestion.class)
           .debug("the plan is not known; submitting says why, if that fails too", e);
-    }
-    if (asked.isEmpty()) {
       return job;
     }
-    PlanView plan = asked.get();
     Stream.of(
             PlanTexts.method(plan),
             PlanTexts.sites(plan),

@@ -236,7 +236,7 @@ final class JobTexts {
             out.println("    " + check.refusal());
           } else if (check.usableRows() == null) {
             out.println(
-                "    it gives no count of rows, as is usual under secure aggregation or with policy.statistics: false (a site of the first 0.1.0 does not check its data at all)");
+                "    it gives no count of rows, as is usual under secure aggregation or with policy.statistics: false");
           }
           if (!check.unseenValues().isEmpty()) {
             out.println("    unseen values that count as other: " + counted(check.unseenValues()));

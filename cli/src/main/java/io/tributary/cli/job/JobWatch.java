@@ -167,7 +167,12 @@ final class JobWatch {
                   0,
                   0,
                   null,
-                  taken.roundsAtMost()));
+                  taken.roundsAtMost(),
+                  null),
+              List.of(),
+              List.of(),
+              null,
+              List.of());
     }
     return follow(first, timeout);
   }

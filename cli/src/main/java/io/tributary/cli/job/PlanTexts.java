@@ -19,7 +19,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
-/** Shows a job's plan in a terminal, and asks about a fallback that has a cost. */
+/** Shows a job's plan in a terminal, and asks about one that has a cost. */
 @NullMarked
 final class PlanTexts {
   private PlanTexts() {}

@@ -108,7 +108,10 @@ public final class LedgerAgreement {
         .map(
             row ->
                 new LogEntry.Folded(
-                    pseudonyms.of(row.site()), Digest.fromHex(row.digest()), row.weight()))
+                    pseudonyms.of(row.site()),
+                    Digest.fromHex(row.digest()),
+                    row.weight(),
+                    Optional.empty()))
         .sorted(Comparator.comparing(LogEntry.Folded::pseudonym))
         .toList();
   }

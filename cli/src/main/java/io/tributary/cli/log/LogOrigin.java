@@ -1,6 +1,5 @@
 package io.tributary.cli.log;
 
-import io.tributary.common.config.OldSpelling;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.receipts.CertifiedVerifier;
@@ -18,10 +17,8 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import picocli.CommandLine.ArgGroup;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** The options that say which log is meant and which signatures are valid. */
 public final class LogOrigin {
@@ -34,14 +31,6 @@ public final class LogOrigin {
       description =
           "The job's name or run id. Needed if there are several jobs; without it, `log verify` checks them all.")
   private String name;
-
-  @Option(names = "--run", paramLabel = "NAME", hidden = true)
-  private String nameByFlag;
-
-  @Spec(Spec.Target.MIXEE)
-  private CommandSpec command;
-
-  private boolean noted;
 
   @Option(
       names = "--ca",
@@ -64,30 +53,14 @@ public final class LogOrigin {
     private Path file;
   }
 
-  /** The job that was named, in either spelling; or null. */
-  private String run() {
-    if (nameByFlag == null) {
-      return name;
-    }
-    if (name != null) {
-      throw new UserErrorException(
-          Kind.USAGE,
-          "the job is named twice (%s and --run %s): leave --run out".formatted(name, nameByFlag));
-    }
-    if (!noted) {
-      noted = true;
-      command.commandLine().getErr().println(OldSpelling.note("--run NAME", "NAME"));
-    }
-    return nameByFlag;
-  }
-
   /** Returns the file, or null when a ledger is meant. */
   public Path file() {
-    String run = run();
-    if (place.file != null && run != null) {
+    if (place.file != null && name != null) {
       throw new UserErrorException(
           Kind.USAGE,
-          "a job's name (" + run + ") goes with --config or --home: a log file holds one run only");
+          "a job's name ("
+              + name
+              + ") goes with --config or --home: a log file holds one run only");
     }
     return place.file;
   }
@@ -137,11 +110,10 @@ public final class LogOrigin {
 
   /** Returns the stated runs: one when a job is named, or else all. */
   public List<JobRow> runs(Ledger ledger) {
-    String run = run();
     List<JobRow> all = ledger.jobs();
     List<JobRow> meant =
         all.stream()
-            .filter(row -> run == null || row.name().equals(run) || row.runId().equals(run))
+            .filter(row -> name == null || row.name().equals(name) || row.runId().equals(name))
             .toList();
     if (all.isEmpty()) {
       throw new UserErrorException(
@@ -149,7 +121,7 @@ public final class LogOrigin {
     }
     if (meant.isEmpty()) {
       throw new UserErrorException(
-          Kind.USAGE, "there is no job " + run + ": the ledger holds " + names(all));
+          Kind.USAGE, "there is no job " + name + ": the ledger holds " + names(all));
     }
     return meant;
   }

@@ -52,7 +52,14 @@ final class ModelCommand extends Noun {
       })
   static final class Show extends Verb {
     @Mixin private Output output;
-    @Mixin private NamedModels named;
+
+    @Option(
+        names = "--model",
+        required = true,
+        converter = ModelPath.class,
+        paramLabel = "DIR",
+        description = ModelPath.HELP)
+    private Path directory;
 
     @Option(
         names = "--report",
@@ -66,7 +73,7 @@ final class ModelCommand extends Noun {
 
     @Override
     public Integer call() {
-      ModelDirectory model = new ModelDirectory(named.one());
+      ModelDirectory model = new ModelDirectory(directory);
       if (AnalysisState.isOne(model.description().config())) {
         StoredAnalysis analysis = new StoredAnalysis(model);
         return analysis.print(output, report == null ? List.of() : analysis.write(report, force));
@@ -126,11 +133,16 @@ final class ModelCommand extends Noun {
   static final class Diff extends Verb {
     @Mixin private Output output;
 
-    @Mixin private NamedModels named;
+    @Option(
+        names = "--model",
+        required = true,
+        converter = ModelPath.class,
+        paramLabel = "DIR",
+        description = ModelPath.HELP)
+    private List<Path> models;
 
     @Override
     public Integer call() {
-      List<Path> models = named.all();
       if (models.size() != 2) {
         throw new UserErrorException(
             UserErrorException.Kind.USAGE,
@@ -172,7 +184,14 @@ final class ModelCommand extends Noun {
       })
   static final class Merge extends Verb {
     @Mixin private Output output;
-    @Mixin private NamedModels named;
+
+    @Option(
+        names = "--model",
+        required = true,
+        converter = ModelPath.class,
+        paramLabel = "DIR",
+        description = ModelPath.HELP)
+    private Path directory;
 
     @Option(
         names = "--out",
@@ -182,7 +201,6 @@ final class ModelCommand extends Noun {
 
     @Override
     public Integer call() {
-      Path directory = named.one();
       ModelDirectory model = new ModelDirectory(directory);
       ModelDescription description = model.description();
       if (!(description.config() instanceof TransformerConfig config)) {

@@ -33,7 +33,7 @@ import picocli.CommandLine.Option;
       "Make a model directory from pretrained weights. A job with model.from needs no import.",
       "It keeps a Hugging Face model (BERT, DistilBERT, RoBERTa, XLM-R, CamemBERT, ModernBERT, GPT-2, Llama, Qwen, Gemma 3, Mistral, SmolLM3, Granite) unchanged"
           + " as a base model, with its trained head. It also copies a model directory of"
-          + " Tributary's. For ONNX files and --from, see docs/reference/flat-import.md."
+          + " Tributary's. For --from, see docs/reference/flat-import.md."
     },
     footer = {
       "",
@@ -52,7 +52,7 @@ final class ModelImportCommand extends Verb {
       description = "A directory, or OWNER/MODEL on the hub. Required.")
   private Path named;
 
-  /** Released jobs name the digest of what this makes, so it keeps choosing the form as it did. */
+  /** Stored jobs name the digest of what this makes, so its choice of form must not change. */
   @Option(names = "--from", converter = ModelPath.class, hidden = true)
   private Path flatSource;
 
@@ -118,9 +118,7 @@ final class ModelImportCommand extends Verb {
     Usage.require(
         pooling == null && !freezeEmbeddings,
         "--pooling and --freeze-embeddings go with --from: see docs/reference/flat-import.md");
-    Usage.require(
-        !Files.isRegularFile(from),
-        from + " is a file: name the model's directory, or import an ONNX file or a jar by --from");
+    Usage.require(!Files.isRegularFile(from), from + " is a file: name the model's directory");
     CheckpointImport checkpoint = checkpoint(from);
     Usage.require(
         Files.exists(checkpoint.from()),
@@ -144,10 +142,7 @@ final class ModelImportCommand extends Verb {
   /** The hub is asked only for OWNER/MODEL, and only if no directory is called OWNER. */
   private static CheckpointImport checkpoint(Path from) {
     String name = from.toString().replace(File.separatorChar, '/');
-    if (from.getNameCount() != 2
-        || !Hub.isName(name)
-        || Files.exists(from.getName(0))
-        || name.matches(".*\\.(onnx|jar)")) {
+    if (from.getNameCount() != 2 || !Hub.isName(name) || Files.exists(from.getName(0))) {
       return new CheckpointImport(from, name, null);
     }
     Snapshot snapshot =

@@ -18,7 +18,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Copies the files into a merged export that only other programs read. A base model's file lacks
- * them, and cannot gain them without shutting older sites out.
+ * them.
  */
 @NullMarked
 final class SourceExtras {

@@ -2,7 +2,6 @@ package io.tributary.cli.options;
 
 import io.tributary.cli.Usage;
 import io.tributary.client.data.ChatColumns;
-import io.tributary.client.data.TextEncoding;
 import io.tributary.client.data.internal.conversations.PromptRows;
 import java.util.HashMap;
 import java.util.List;
@@ -59,8 +58,10 @@ public final class LayoutOptions {
 
   @Option(
       names = "--encoding",
-      description = "The table's character encoding: ${COMPLETION-CANDIDATES}. Default: auto.")
-  private TextEncoding encoding;
+      paramLabel = "NAME",
+      description =
+          "The encoding of files without a byte-order mark, such as windows-1250. Default: utf-8.")
+  private String encoding;
 
   @Option(
       names = "--prompt-column",

@@ -71,7 +71,7 @@ import picocli.CommandLine.Option;
     })
 final class AttackCommand extends Verb {
   private static final String POISONING = "poisoning";
-  private static final List<String> DATA = List.of("hearts", "digits", "spam", "plays");
+  private static final List<String> DATA = List.of("hearts", "digits", "plays");
   private static final int SHADOWS = 64;
 
   @Option(
@@ -79,7 +79,7 @@ final class AttackCommand extends Verb {
       split = ",",
       paramLabel = "NAME",
       description =
-          "The data sets: hearts, digits, spam, plays. Default: all that can be fetched. Poisoning uses only one: the digits if they are listed, else the first.")
+          "The data sets: hearts, digits, plays. Default: all that can be fetched. Poisoning uses only one: the digits if they are listed, else the first.")
   private List<String> on;
 
   @Option(
@@ -91,7 +91,7 @@ final class AttackCommand extends Verb {
   @Option(
       names = "--data",
       description =
-          "With --job: its table, images or texts. Without: a directory with heart/, mnist/ or spam/. What is missing there is fetched.")
+          "With --job: its table, images or texts. Without: a directory with heart/ or mnist/. What is missing there is fetched.")
   private Path data;
 
   @Option(

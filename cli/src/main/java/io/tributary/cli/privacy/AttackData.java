@@ -55,7 +55,6 @@ final class AttackData {
                       ModelSpec.builder().preset("logistic-regression").build()),
                   tables.read(
                       provided("mcmahan-2nn", folder).resolve("t10k-images-idx3-ubyte.gz"), null)));
-      case "spam" -> Corpora.spam(given(folder), Distribution.path(), scratch);
       default -> List.of(Corpora.plays());
     };
   }

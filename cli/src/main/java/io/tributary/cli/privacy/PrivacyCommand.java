@@ -9,8 +9,9 @@ import io.tributary.cli.Verb;
 import io.tributary.cli.options.SiteQuestion;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
-import io.tributary.client.PrivacyAccount;
 import io.tributary.client.SiteConfig;
+import io.tributary.client.internal.privacy.SpendAccount;
+import io.tributary.client.internal.terms.PrivateTerms;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.UserErrorException;
@@ -161,7 +162,7 @@ public final class PrivacyCommand extends Noun {
                   Locale.ROOT,
                   "epsilon %.3f (delta %s) with noise %s, for %d steps at rate %.4g%n",
                   answer.epsilon(),
-                  PrivacyAccount.shown(delta),
+                  PrivateTerms.shown(delta),
                   noise,
                   all,
                   rate));
@@ -237,7 +238,7 @@ public final class PrivacyCommand extends Noun {
                     "epsilon is at least %.2f by this audit (95 %% sure), and at most %.2f by the accountant (delta %s).%n",
                     found.lowerBound(),
                     found.epsilon(),
-                    PrivacyAccount.shown(found.delta()));
+                    PrivateTerms.shown(found.delta()));
                 out.println(
                     found.refutes()
                         ? "THE AUDIT HAS FOUND MORE THAN THE ACCOUNTANT ALLOWS: do not use this build for private jobs, and report it as SECURITY.md says."
@@ -331,15 +332,15 @@ public final class PrivacyCommand extends Noun {
             SiteName.ifValid(add).isPresent() && steps.noise != null,
             "--add needs --noise, and a name of 1 to 63 of a-z 0-9 . _ -");
         requireNoise("--judge-noise", judgeNoise);
-        PrivacyAccount.add(
+        SpendAccount.add(
             site, add, steps.rounds, steps.noise, steps.rate(), steps.steps, judgeNoise);
       } else {
         Usage.require(
             steps.noise == null && steps.steps == null && judgeNoise == null,
             "--noise and --steps go with --add NAME: nothing was entered");
       }
-      PrivacyAccount account = PrivacyAccount.read(site);
-      PrivacyAccount.Statement statement =
+      SpendAccount account = SpendAccount.read(site);
+      SpendAccount.Statement statement =
           dataset == null ? account.statement() : account.statement(dataset);
       site.datasets()
           .forEach(
@@ -391,7 +392,7 @@ public final class PrivacyCommand extends Noun {
                 "Spent: epsilon %.2f (delta %s); %.2f when the runs under way are done. Runs"
                     + " together cost less than the sum of their epsilons.%n",
                 statement.spent(),
-                PrivacyAccount.shown(statement.delta()),
+                PrivateTerms.shown(statement.delta()),
                 statement.withRunsUnderWay());
             if (statement.spentWithoutTrust() != null) {
               out.printf(

@@ -220,7 +220,7 @@ final class RecallCommand extends Verb {
     SiteDatasets.of(site()).sourceFor(job).map(Kinds::parameters).ifPresent(keys::putAll);
     keys.keySet().removeAll(text == null ? Set.of("path") : Set.of("path", "text"));
     keys.putAll(stated.layout());
-    return new DataOptions(null, keys, null);
+    return new DataOptions(null, keys, null, null);
   }
 
   private void warn(String warning) {

@@ -29,7 +29,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.function.Consumer;
 import org.slf4j.LoggerFactory;
 
@@ -158,8 +157,7 @@ public final class PageWorker {
         StatedJobs.submission(
             StatedJobs.fromUntrustedYaml(order.yaml(), Draft.SOURCE),
             order::sites,
-            ImportedModels.of(Path.of(order.home()))::startOf,
-            Optional.empty());
+            ImportedModels.of(Path.of(order.home()))::startOf);
     JobSpec job = submission.job();
     if (job.model().base() != null) {
       new HomeBases(Path.of(order.home())).require(job.model().base());

@@ -39,6 +39,8 @@ class RoundTableTest {
         3_000_000,
         1.5,
         0.1,
+        null,
+        null,
         null);
   }
 

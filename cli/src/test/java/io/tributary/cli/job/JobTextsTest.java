@@ -34,6 +34,8 @@ class JobTextsTest {
             0,
             1,
             0,
+            null,
+            null,
             null);
     JobStatus status =
         new JobStatus(
@@ -51,12 +53,31 @@ class JobTextsTest {
             0,
             0,
             1,
+            null,
+            null,
             null);
     StringWriter text = new StringWriter();
-    JobView view = new JobView(status.job(), "run", status.state(), null, 0, 1, null, null, "");
+    JobView view =
+        new JobView(
+            status.job(),
+            "run",
+            status.state(),
+            null,
+            0,
+            1,
+            null,
+            null,
+            "",
+            null,
+            null,
+            null,
+            null,
+            null,
+            null,
+            null);
     JobTexts.status(
         new PrintWriter(text, true),
-        new JobDetails(view, status),
+        new JobDetails(view, status, List.of(), List.of(), null, List.of()),
         JobSpec.fromYaml(
             "{name: job, rounds: 5, model: {preset: gpt-tiny}, local: {learning-rate: 0.01, batch-size: 4, epochs: 1}, round: {cohort: 2}}"));
     assertThat(text.toString()).contains("no loss: 1 of 4 sites", "b dropped: not back");

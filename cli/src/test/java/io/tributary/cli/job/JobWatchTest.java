@@ -22,7 +22,8 @@ class JobWatchTest {
 
   private static JobDetails job(String state) {
     return new JobDetails(
-        new JobView("j", "r", state, null, 0, 3, null, null, ""),
+        new JobView(
+            "j", "r", state, null, 0, 3, null, null, "", null, null, null, null, null, null, null),
         new JobStatus(
             "j",
             state,
@@ -32,12 +33,19 @@ class JobWatchTest {
             1,
             null,
             null,
+            null,
             List.of(new JobStatus.Site("north", true, "refused", null, null, "awaits approval", 0)),
             List.of(),
             0,
             0,
             0,
-            null));
+            null,
+            null,
+            null),
+        List.of(),
+        List.of(),
+        null,
+        List.of());
   }
 
   /** No state stands for a coordinator that does not answer. */

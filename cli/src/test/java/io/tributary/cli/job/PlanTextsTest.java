@@ -18,12 +18,11 @@ import org.junit.jupiter.api.Test;
 
 class PlanTextsTest {
   private static Submission job(String sites) {
-    return new Submission(
+    return Submission.of(
         JobSpec.fromYaml(
             "{name: job, rounds: 1, model: {preset: gpt-tiny}, local: {learning-rate: 1, steps: 1}, sites: ["
                 + sites
-                + "]}"),
-        List.of());
+                + "]}"));
   }
 
   private static List<String> sitesAfter(String typed) {

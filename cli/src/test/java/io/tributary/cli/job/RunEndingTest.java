@@ -39,7 +39,8 @@ class RunEndingTest {
   private static RoundRecord round(int number, String outcome, double loss) {
     RoundRecord.HeldOut held = new RoundRecord.HeldOut(loss, loss, 1, "", List.of());
     return new RoundRecord(
-        "j", number, 1, outcome, "", "", List.of(), List.of(), "", "", held, 0, 0, 0, 0);
+        "j", number, 1, outcome, "", "", List.of(), List.of(), "", "", held, 0, 0, 0, 0, null, null,
+        null);
   }
 
   private List<String> lines() {

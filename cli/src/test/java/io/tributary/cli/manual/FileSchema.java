@@ -6,7 +6,6 @@ import io.tributary.cli.manual.ReferenceRows.Row;
 import io.tributary.client.SiteConfig;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.internal.keys.DefaultsVersion;
 import io.tributary.common.model.ChatFormat;
 import io.tributary.coordinator.CoordinatorConfig;
 import java.io.IOException;
@@ -125,8 +124,6 @@ enum FileSchema {
     model.set("chat-format", format);
     model.set("base", RecordSchema.typed("object").put("doNotSuggest", true));
     model.withObject("/tuning/properties/tokens").set("items", text);
-    job.withObjectProperty("properties")
-        .set(DefaultsVersion.KEY, RecordSchema.of(DefaultsVersion.class));
   }
 
   private static ObjectNode properties(ObjectNode schema, String group) {

@@ -88,7 +88,7 @@ class FileSchemaTest {
       delimiter = '|',
       textBlock =
           """
-          JOB | {local: {gradient-clipping-norm: none}, task: classification}
+          JOB | {local: {gradient-clipping-norm: none}, objective: classification}
           JOB | {data: {classes: [0, 1], augment: true}, server: {optimizer: adam, beta1: 0.8}}
           JOB | {analysis: {method: cox, covariates: [age, {name: sex, values: [f, m]}]}}
           SITE | {engine: pytorch, on-event: notify, policy: {quiet-hours: '01:00-02:00'}}
@@ -109,6 +109,7 @@ class FileSchemaTest {
           JOB | {keep: first} | keep
           JOB | {server: {optimizer: lion}} | optimizer
           SITE | {datasets: {a: {path: a.csv, polcy: {}}}} | polcy
+          SITE | {data: {path: a, resize: {width: 8, height: 8, channels: 3}}} | channels
           SITE | {reconnect: {first-millis: soon}} | first-millis
           COORDINATOR | {listen: 7443} | listen
           """)

@@ -1,6 +1,5 @@
 package io.tributary.cli.manual;
 
-import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
@@ -75,10 +74,6 @@ final class RecordSchema {
                 return;
               }
               keys.set(key, value);
-              JsonAlias alias = component.getAccessor().getAnnotation(JsonAlias.class);
-              for (String old : alias == null ? new String[0] : alias.value()) {
-                keys.set(old, value.deepCopy().put("deprecationMessage", "Write " + key + "."));
-              }
               for (Class<?> kind : Kinds.of(component.getType()).values()) {
                 keys.setAll(ofRecord(kind).withObjectProperty("properties"));
               }

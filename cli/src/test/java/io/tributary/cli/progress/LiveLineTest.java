@@ -84,6 +84,8 @@ class LiveLineTest {
         0,
         0,
         0,
+        null,
+        null,
         null);
   }
 
@@ -206,7 +208,8 @@ class LiveLineTest {
               0,
               0,
               null,
-              true);
+              true,
+              null);
       assertThat(line(job, status))
           .isEqualTo("round " + round + " of at most 40: step 4 of 8 at north");
     }

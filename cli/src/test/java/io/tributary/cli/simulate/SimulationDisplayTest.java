@@ -59,7 +59,10 @@ class SimulationDisplayTest {
             0,
             0,
             4.5,
-            0));
+            0,
+            null,
+            null,
+            null));
     return lastLine();
   }
 

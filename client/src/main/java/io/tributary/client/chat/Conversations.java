@@ -254,11 +254,6 @@ public final class Conversations {
     return asBytes(Stack.DECODER).report();
   }
 
-  /** Whether the answers are prose, and follow no form. */
-  public boolean areProse() {
-    return ProseAnswers.areIn(texts.count(), index -> messages(texts.annotated(index)));
-  }
-
   private static List<Message> messages(AnnotatedText text) {
     try {
       return List.of(Json.MAPPER.readValue(text.text(), Message[].class));

@@ -6,7 +6,6 @@ import io.tributary.client.data.internal.files.BadTextException;
 import io.tributary.client.data.internal.files.DamagedRecords;
 import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.client.data.internal.files.DataProblems;
-import io.tributary.client.data.internal.files.DecodingReader;
 import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.client.data.internal.files.FileListing;
 import io.tributary.client.data.internal.files.RowCount;
@@ -21,7 +20,6 @@ import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.runtime.LongWork;
 import io.tributary.common.tags.Tag;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -85,7 +83,7 @@ public final class DataReader {
     TextFiles texts = new TextFiles(collector, sites);
     if (!source.format().hasColumns()
         && source.format() != DataFormat.CONLL
-        && DecodingReader.charset(source.encoding()).equals(StandardCharsets.UTF_8)) {
+        && source.encoding().equals(DataSource.UTF_8)) {
       expectPlain(files, collector);
     } else {
       collector.expectRows(RowCount.atLeast(files, limits));

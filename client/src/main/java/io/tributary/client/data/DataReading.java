@@ -35,30 +35,6 @@ public record DataReading(
     boolean usable,
     List<FileLayout> layouts) {
 
-  /** Without layouts. */
-  public DataReading(
-      DataSource source,
-      TextDataset dataset,
-      int files,
-      int rows,
-      int emptyTexts,
-      Map<String, Integer> ownLabels,
-      List<DataProblem> problems,
-      long problemsLeftOut,
-      boolean usable) {
-    this(
-        source,
-        dataset,
-        files,
-        rows,
-        emptyTexts,
-        ownLabels,
-        problems,
-        problemsLeftOut,
-        usable,
-        List.of());
-  }
-
   private static final Logger LOG = LoggerFactory.getLogger(DataReading.class);
 
   /** Problems that are said in a sentence. */

@@ -12,11 +12,12 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
 import io.tributary.common.model.Feature;
-import io.tributary.common.model.ImageSize;
+import java.nio.charset.Charset;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -47,7 +48,7 @@ import java.util.stream.Stream;
  *     empty cells; or null
  * @param delimiter one character between columns, or {@code tab}; null to detect it
  * @param header whether the first row names the columns; null for true
- * @param encoding of every file; default: detected
+ * @param encoding of every file without a byte-order mark; default: utf-8
  * @param columns of a table: how the job's columns are written here, by the job's names
  * @param decimalComma of a table: whether one and a half is written 1,5; null to detect it
  * @param person column or key: in a private job all rows with one value of it are one record
@@ -69,12 +70,12 @@ public record DataSource(
     @JsonDeserialize(contentUsing = Word.class) Map<String, String> labels,
     String delimiter,
     Boolean header,
-    TextEncoding encoding,
+    String encoding,
     Map<String, Column> columns,
     Boolean decimalComma,
     String person,
     Database database,
-    ImageSize resize,
+    Resize resize,
     @JsonDeserialize(using = Word.class) String sheet,
     Integer headerLine,
     Integer footerRows,
@@ -82,6 +83,9 @@ public record DataSource(
     @JsonDeserialize(contentUsing = Word.class) List<String> missingValues,
     ChatColumns chat,
     @JsonDeserialize(using = Word.class) String image) {
+  /** The default of {@code data.encoding}. */
+  public static final String UTF_8 = "utf-8";
+
   private static final int MAX_HEADER_LINE = 100_000;
   private static final int MAX_FOOTER_ROWS = 100;
   private static final int MAX_TEXT_COLUMNS = 64;
@@ -119,16 +123,10 @@ public record DataSource(
       gaps = gaps == null ? List.of() : gaps.stream().map(String::valueOf).toList();
     }
 
-    /** A column whose numbers are written as those of the others. */
-    public Column(
-        String name, Double factor, Double offset, Map<String, String> values, List<String> gaps) {
-      this(name, factor, offset, values, gaps, null, null);
-    }
-
     /** A column that only has another name. */
     @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
     public static Column named(String name) {
-      return new Column(name, null, null, null, null);
+      return new Column(name, null, null, null, null, null, null);
     }
 
     /** A column of a file without a header, from 1. */
@@ -162,7 +160,8 @@ public record DataSource(
               + delimiter
               + " but must be one character that is no quote and no line break, or tab");
     }
-    encoding = encoding == null ? TextEncoding.AUTO : encoding;
+    // The site files that earlier releases wrote say auto for the default.
+    encoding = encoding == null || encoding.equals("auto") ? UTF_8 : charsetName(encoding);
     if (headerLine != null) {
       Checks.range("data.header-line", headerLine, 1, MAX_HEADER_LINE);
     }
@@ -224,143 +223,6 @@ public record DataSource(
           (name, column) -> Checks.required("data.columns." + name, column, "this site's file"));
       columns = Collections.unmodifiableMap(new TreeMap<>(columns));
     }
-  }
-
-  /** Data that is no table of image files. */
-  public DataSource(
-      String path,
-      DataFormat format,
-      List<String> text,
-      String label,
-      Map<String, String> labels,
-      String delimiter,
-      Boolean header,
-      TextEncoding encoding,
-      Map<String, Column> columns,
-      Boolean decimalComma,
-      String person,
-      Database database,
-      ImageSize resize,
-      String sheet,
-      Integer headerLine,
-      Integer footerRows,
-      Boolean quotes,
-      List<String> missingValues,
-      ChatColumns chat) {
-    this(
-        path,
-        format,
-        text,
-        label,
-        labels,
-        delimiter,
-        header,
-        encoding,
-        columns,
-        decimalComma,
-        person,
-        database,
-        resize,
-        sheet,
-        headerLine,
-        footerRows,
-        quotes,
-        missingValues,
-        chat,
-        null);
-  }
-
-  /** Data in which conversations are detected. */
-  public DataSource(
-      String path,
-      DataFormat format,
-      List<String> text,
-      String label,
-      Map<String, String> labels,
-      String delimiter,
-      Boolean header,
-      TextEncoding encoding,
-      Map<String, Column> columns,
-      Boolean decimalComma,
-      String person,
-      Database database,
-      ImageSize resize,
-      String sheet,
-      Integer headerLine,
-      Integer footerRows,
-      Boolean quotes,
-      List<String> missingValues) {
-    this(
-        path,
-        format,
-        text,
-        label,
-        labels,
-        delimiter,
-        header,
-        encoding,
-        columns,
-        decimalComma,
-        person,
-        database,
-        resize,
-        sheet,
-        headerLine,
-        footerRows,
-        quotes,
-        missingValues,
-        null);
-  }
-
-  /** Files whose sheet, titles and totals are detected. */
-  public DataSource(
-      String path,
-      DataFormat format,
-      List<String> text,
-      String label,
-      Map<String, String> labels,
-      String delimiter,
-      Boolean header,
-      TextEncoding encoding,
-      Map<String, Column> columns,
-      Boolean decimalComma,
-      String person,
-      Database database,
-      ImageSize resize) {
-    this(
-        path,
-        format,
-        text,
-        label,
-        labels,
-        delimiter,
-        header,
-        encoding,
-        columns,
-        decimalComma,
-        person,
-        database,
-        resize,
-        null,
-        null,
-        null,
-        null,
-        null);
-  }
-
-  /** Texts, or a table that is written as the job says. */
-  public DataSource(
-      String path,
-      DataFormat format,
-      List<String> text,
-      String label,
-      Map<String, String> labels,
-      String delimiter,
-      Boolean header,
-      TextEncoding encoding) {
-    this(
-        path, format, text, label, labels, delimiter, header, encoding, null, null, null, null,
-        null);
   }
 
   /** Whether what is there has columns, none of which is named as a text. */
@@ -538,6 +400,17 @@ public record DataSource(
     return Collections.unmodifiableMap(checked);
   }
 
+  private static String charsetName(String encoding) {
+    try {
+      return Charset.forName(encoding).name().toLowerCase(Locale.ROOT);
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException(
+          "data.encoding is %s but must name a character set, such as utf-8, utf-16le, windows-1252 or windows-1250"
+              .formatted(encoding),
+          e);
+    }
+  }
+
   private static boolean isDelimiter(String delimiter) {
     return delimiter.equals("tab")
         || (delimiter.length() == 1 && "\"\r\n\0\uFEFF".indexOf(delimiter.charAt(0)) < 0);
@@ -602,12 +475,12 @@ public record DataSource(
     private Map<String, String> labels;
     private String delimiter;
     private Boolean header;
-    private TextEncoding encoding;
+    private String encoding;
     private Map<String, Column> columns;
     private Boolean decimalComma;
     private String person;
     private Database database;
-    private ImageSize resize;
+    private Resize resize;
     private String sheet;
     private Integer headerLine;
     private Integer footerRows;
@@ -653,7 +526,7 @@ public record DataSource(
       return this;
     }
 
-    public Builder encoding(TextEncoding encoding) {
+    public Builder encoding(String encoding) {
       this.encoding = encoding;
       return this;
     }
@@ -678,7 +551,7 @@ public record DataSource(
       return this;
     }
 
-    public Builder resize(ImageSize resize) {
+    public Builder resize(Resize resize) {
       this.resize = resize;
       return this;
     }

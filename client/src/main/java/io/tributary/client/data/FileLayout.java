@@ -14,7 +14,7 @@ import java.util.StringJoiner;
 public record FileLayout(
     String file,
     String format,
-    TextEncoding encoding,
+    String encoding,
     String delimiter,
     Long headerLine,
     Integer footerRows) {

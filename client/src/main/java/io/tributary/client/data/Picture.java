@@ -21,7 +21,7 @@ public record Picture(ImageSize size, byte[] bytes) {
   }
 
   /** A decoded image at a new size, or at its own if that is null. */
-  static Picture of(Pixels image, ImageSize to) {
+  static Picture of(Pixels image, Resize to) {
     if (to != null) {
       return of(
           new ImageSize(to.width(), to.height(), image.channels()),
@@ -90,7 +90,7 @@ public record Picture(ImageSize size, byte[] bytes) {
     }
   }
 
-  Picture resized(ImageSize to) {
+  Picture resized(Resize to) {
     return to == null
         ? this
         : of(
@@ -104,7 +104,7 @@ public record Picture(ImageSize size, byte[] bytes) {
   }
 
   /** The mean of the pixels that a new one touches. */
-  private static double mean(Pixels from, ImageSize to, int i) {
+  private static double mean(Pixels from, Resize to, int i) {
     int channels = from.channels();
     int column = i / channels % to.width();
     int row = i / channels / to.width();

@@ -84,7 +84,8 @@ public final class Pictures {
   /** Decodes the frames of an image file's content, and resizes them. */
   public static List<Picture> decode(byte[] file, ImageSize size) throws IOException {
     List<Picture> frames = new ArrayList<>();
-    Images.decode(file, (pixels, frame) -> frames.add(Picture.of(pixels, size)));
+    Resize to = new Resize(size.width(), size.height());
+    Images.decode(file, (pixels, frame) -> frames.add(Picture.of(pixels, to)));
     return frames;
   }
 }

@@ -594,16 +594,6 @@ public final class Table {
     return store.cell(row, column);
   }
 
-  /** Whether a row has these cells, as far as they were kept. */
-  public boolean holds(int row, String[] texts) {
-    if (row >= rows || texts.length != columns.size()) {
-      return false;
-    }
-    int[] cells = cells(row);
-    return IntStream.range(0, texts.length)
-        .allMatch(c -> cellsOf(c).holds(cells[c], Words.strip(texts[c])));
-  }
-
   /** The cells of a column as texts, by row. */
   public IntFunction<String> texts(int column) {
     List<String> words = cellsOf(column).words();

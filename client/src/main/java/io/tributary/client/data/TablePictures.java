@@ -18,11 +18,11 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 final class TablePictures {
   private final SiteImages images;
-  private final @Nullable ImageSize resize;
+  private final @Nullable Resize resize;
   private final AtomicReferenceArray<@Nullable Picture> kept;
   private final AtomicLong room;
 
-  TablePictures(SiteImages images, @Nullable ImageSize resize, DataLimits limits) {
+  TablePictures(SiteImages images, @Nullable Resize resize, DataLimits limits) {
     this.images = images;
     this.resize = resize;
     this.kept = new AtomicReferenceArray<>(images.count());

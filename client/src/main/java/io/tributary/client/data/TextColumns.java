@@ -5,6 +5,7 @@ import io.tributary.client.data.cells.Numeral;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.cells.Words;
 import io.tributary.client.data.internal.files.ConllColumns;
+import io.tributary.client.data.internal.files.DamagedRecords;
 import io.tributary.client.data.internal.files.DataProblems;
 import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.client.data.internal.files.JsonRows;
@@ -111,7 +112,9 @@ public final class TextColumns {
             Kinds.create(DataSource.class, keys),
             DataLimits.standard(),
             new DataProblems(0),
-            (in, line, problem) -> {});
+            (in, line, problem) -> {},
+            DamagedRecords.blanked(), // one damaged record must not hide the columns
+            (in, line, person) -> {});
     TextColumns found = new TextColumns();
     try {
       if (format != DataFormat.CSV) {

@@ -118,12 +118,4 @@ public final class TextDataset {
     return String.format(
         Locale.ROOT, "%s (%,d bytes in %,d texts)", source, store.size(), store.count());
   }
-
-  /**
-   * @deprecated Kept for release b11c14c. Keep the path that you read it from.
-   */
-  @Deprecated
-  public Path source() {
-    return source;
-  }
 }

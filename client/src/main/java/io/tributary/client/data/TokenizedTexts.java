@@ -2,6 +2,7 @@ package io.tributary.client.data;
 
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.cells.Words;
+import io.tributary.client.data.internal.texts.EqualTexts;
 import io.tributary.client.data.internal.texts.PrefixedTokens;
 import io.tributary.client.data.internal.texts.TextEncoder;
 import io.tributary.client.data.internal.texts.TextRange;
@@ -63,6 +64,11 @@ public final class TokenizedTexts {
   /** All tokens, in order, with what parts the texts between them. */
   public TextTokens tokens() {
     return tokens;
+  }
+
+  /** Number of texts that are equal to an earlier one. */
+  public int copies() {
+    return new EqualTexts(tokens).count();
   }
 
   /** The tokenizer's tokens that stand for no text. */
@@ -132,7 +138,7 @@ public final class TokenizedTexts {
         tokens,
         marks,
         index -> {
-          TextRange text = index < count() ? text(index) : new TextRange(null, 0, 0);
+          TextRange text = index < count() ? text(index) : new TextRange(null, 0, 0, Markup.NONE);
           return new SingleTexts.Text(
               text.start(),
               text.end(),

@@ -129,7 +129,7 @@ final class RootChange {
       new ApprovalFiles(before.homePath(), audit).forgetAllButRefusals();
     }
     if (Files.exists(home.log())) { // else it has never run, and has no layout yet
-      SiteHome.requireLayout4(before.homePath());
+      var unusedUpgraded = SiteHome.open(before.homePath());
     }
     FormerRuns.leave(home, left);
     // An update that waits was made for the old coordinator, and must not be offered to this one.

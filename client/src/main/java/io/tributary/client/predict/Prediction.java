@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/** A model's answer to one input. Later releases may add kinds, so give a switch a default. */
+/** A model's answer to one input. More kinds may come, so give a switch a default. */
 public sealed interface Prediction {
   /** What is unusual about the input, such as a text that was cut off; empty if nothing is. */
   String note();

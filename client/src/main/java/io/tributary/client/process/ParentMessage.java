@@ -1,11 +1,9 @@
 package io.tributary.client.process;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.TrainingTask;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.TaskJobs;
 import io.tributary.common.tensor.Layout;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -50,7 +48,7 @@ record ParentMessage(String key, Object value) {
    * @param secret the same throughout a run; null in a simulation, and where the site says so
    */
   record Plan(
-      JsonNode job,
+      JobSpec job,
       List<Tensor> tensors,
       int parameterCount,
       int updateCount,
@@ -105,7 +103,7 @@ record ParentMessage(String key, Object value) {
     return new ParentMessage(
         "plan",
         new Plan(
-            TaskJobs.withBothKeys(job),
+            job,
             tensors,
             layout.parameterCount(),
             layout.trainableCount(),

@@ -113,6 +113,9 @@ public record FinishedJob(JobSpec job, ModelDirectory model, int rounds, Instant
         log(site, home, String.valueOf(model.getFileName())).get(0).jobDigest().hex(),
         "approved",
         null,
+        null,
+        null,
+        null,
         null);
   }
 

@@ -5,10 +5,10 @@ import io.tributary.client.SiteConfig;
 import io.tributary.client.data.DataFiles;
 import io.tributary.client.data.DataFormat;
 import io.tributary.client.data.DataSource;
+import io.tributary.client.data.Resize;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.DataRules;
-import io.tributary.common.model.ImageSize;
 import io.tributary.common.usage.Require;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -34,11 +34,7 @@ public record DataOptions(
     @Nullable String resize,
     @Nullable String dataset) {
   /** Leaves everything to be detected. */
-  public static final DataOptions DETECTED = new DataOptions(null, Map.of(), null);
-
-  public DataOptions(@Nullable Path config, Map<String, Object> layout, @Nullable String resize) {
-    this(config, layout, resize, null);
-  }
+  public static final DataOptions DETECTED = new DataOptions(null, Map.of(), null, null);
 
   private @Nullable DataSource atSite(Path path) {
     if (config == null) {
@@ -162,13 +158,12 @@ public record DataOptions(
     return new ImageCorpus(withLayout(asTable), DataRules.DEFAULT).hasTable();
   }
 
-  private ImageSize size() {
+  private Resize size() {
     Require.that(
         String.valueOf(resize).matches("\\d{1,5}x\\d{1,5}"),
         "--resize is " + resize + " but must be like 128x96");
     String[] sides = String.valueOf(resize).split("x", -1);
-    return Require.checked(
-        () -> new ImageSize(Integer.valueOf(sides[0]), Integer.valueOf(sides[1]), null));
+    return Require.checked(() -> new Resize(Integer.valueOf(sides[0]), Integer.valueOf(sides[1])));
   }
 
   /** Texts, with these columns in place of those of the site's file; either may be null. */

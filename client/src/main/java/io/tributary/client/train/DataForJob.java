@@ -1,6 +1,5 @@
 package io.tributary.client.train;
 
-import com.fasterxml.jackson.annotation.JsonAlias;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.train.internal.data.Dataset;
 import io.tributary.client.train.internal.data.Datasets;
@@ -27,7 +26,7 @@ import java.util.Map;
  */
 public record DataForJob(
     String job,
-    @JsonAlias("task") String objective,
+    String objective,
     Integer contextLength,
     Long trainingExamples,
     Long predictions,
@@ -87,13 +86,5 @@ public record DataForJob(
   /** What the site itself objects to, beside its data. */
   public DataForJob refusedFor(String objection) {
     return Kinds.with(this, "refusal", objection);
-  }
-
-  /**
-   * @deprecated Kept for release b11c14c. Use {@link #objective()}.
-   */
-  @Deprecated
-  public String task() {
-    return objective;
   }
 }

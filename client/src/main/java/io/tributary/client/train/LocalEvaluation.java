@@ -20,35 +20,9 @@ public record LocalEvaluation(
     AnswerSums answers,
     Statistics statistics,
     RightAnswers rightAnswers) {
-  /** Without whole answers. */
-  public LocalEvaluation(
-      double lossTotal, long exampleCount, AnswerSums answers, Statistics statistics) {
-    this(lossTotal, exampleCount, answers, statistics, null);
-  }
-
-  /** Of a model. */
-  public LocalEvaluation(double lossTotal, long exampleCount, AnswerSums answers) {
-    this(lossTotal, exampleCount, answers, null);
-  }
 
   /** An evaluation by the loss alone. */
   public LocalEvaluation(double lossTotal, long exampleCount) {
-    this(lossTotal, exampleCount, AnswerSums.NONE);
-  }
-
-  /**
-   * @deprecated Kept for release b11c14c. Use {@link #lossTotal()}.
-   */
-  @Deprecated
-  public double natsTotal() {
-    return lossTotal;
-  }
-
-  /**
-   * @deprecated Kept for release b11c14c. Use {@link #exampleCount()}.
-   */
-  @Deprecated
-  public long byteCount() {
-    return exampleCount;
+    this(lossTotal, exampleCount, AnswerSums.NONE, null, null);
   }
 }

@@ -24,12 +24,4 @@ public record LocalPlan(long exampleCount, long steps, long evaluationExamples, 
               .formatted(exampleCount, steps, evaluationExamples));
     }
   }
-
-  /**
-   * @deprecated Kept for release b11c14c. Use {@link #evaluationExamples()}.
-   */
-  @Deprecated
-  public long evaluationBytes() {
-    return evaluationExamples;
-  }
 }

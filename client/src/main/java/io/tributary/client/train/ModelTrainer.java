@@ -13,7 +13,6 @@ import io.tributary.client.train.internal.data.Split;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.analysis.SumsRefusedException;
 import io.tributary.common.base.BalancedRounds;
-import io.tributary.common.base.ProseRule;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
@@ -34,7 +33,6 @@ import io.tributary.training.TrainingEngine;
 import io.tributary.training.TrainingProgress;
 import io.tributary.training.TrainingResult;
 import io.tributary.training.examples.ExampleSource;
-import io.tributary.training.examples.Examples;
 import io.tributary.training.table.ScaledRows;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -47,7 +45,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
-import java.util.function.ObjIntConsumer;
 import java.util.stream.LongStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -275,18 +272,6 @@ public final class ModelTrainer implements LocalTrainer {
     return (candidate == null ? data : candidate).get(0);
   }
 
-  /**
-   * Gives what the job's frozen encoder makes of each text, with its class: see {@link
-   * TrainingEngine#encode}.
-   */
-  public void encode(
-      JobSpec job, float[] weights, Runnable progress, ObjIntConsumer<float[]> each) {
-    ExampleSource examples = examples(job);
-    for (Examples part : List.of(examples.training(0, 0), examples.heldOut())) {
-      engine.use(job.model().textConfig()).encode(weights, part, progress, each);
-    }
-  }
-
   @Override
   public synchronized TableColumns columns(JobSpec job) {
     requireCurrent();
@@ -361,15 +346,6 @@ public final class ModelTrainer implements LocalTrainer {
         job.name(),
         objection.getMessage());
     return plan;
-  }
-
-  /**
-   * What a job means on a site's data. Cheap, and loads no numerical engine.
-   *
-   * @throws TaskRefusedException if the data cannot serve the job
-   */
-  public static LocalPlan plan(JobSpec job, SiteData data) {
-    return new ModelTrainer(null, data).plan(job);
   }
 
   private LocalPlan plan(JobSpec job, List<SiteData> sites) {
@@ -466,10 +442,7 @@ public final class ModelTrainer implements LocalTrainer {
 
   private TrainingTask withOwnRate(TrainingTask task, int examples) {
     JobSpec job = task.job();
-    double factor =
-        job.schedule() != null
-            ? BalancedRounds.rateFactor(job, examples)
-            : ProseRule.rateFactor(job, examples, () -> Datasets.of(job, data.get(0)).isProse());
+    double factor = job.schedule() != null ? BalancedRounds.rateFactor(job, examples) : 1;
     if (factor == 1) {
       return task;
     }
@@ -564,21 +537,5 @@ public final class ModelTrainer implements LocalTrainer {
     if (ownsEngine) {
       engine.close();
     }
-  }
-
-  /**
-   * @deprecated Kept for release b11c14c. Use {@code watching} with an engine.
-   */
-  @Deprecated
-  public static ModelTrainer watching(DataSource source, Path tokenizer) {
-    return watching(source, tokenizer, new TrainingEngine(), true);
-  }
-
-  /**
-   * @deprecated Kept for release b11c14c. Use {@code watching} with an engine.
-   */
-  @Deprecated
-  public static ModelTrainer sharing(ModelWork work, DataSource source, Path tokenizer) {
-    return watching(source, tokenizer, work.engine, false);
   }
 }

@@ -208,24 +208,4 @@ public final class NetworkTrainer implements LocalTrainer {
         ? job.local().steps()
         : NetworkTask.stepsOf(split, job.local().batchSize(), job.local().epochs());
   }
-
-  /**
-   * @deprecated Kept for release b11c14c. Use the types of {@code training.network}.
-   */
-  @Deprecated
-  public NetworkTrainer(
-      ProgramFile file,
-      io.tributary.transformer.network.NetworkKind kind,
-      io.tributary.transformer.network.NetworkExamples examples) {
-    this(file, NetworkKind.valueOf(kind.name()), examples);
-  }
-
-  /**
-   * @deprecated Kept for release b11c14c. Use the types of {@code training.network}.
-   */
-  @Deprecated
-  public NetworkTrainer(
-      ProgramFile file, io.tributary.transformer.network.NetworkKind kind, NumericTable table) {
-    this(file, NetworkKind.valueOf(kind.name()), table, Runtime.getRuntime().availableProcessors());
-  }
 }

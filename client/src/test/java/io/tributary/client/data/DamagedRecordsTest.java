@@ -89,7 +89,7 @@ class DamagedRecordsTest {
                   + end;
       String keys =
           (json || header ? "text: t, label: y" : "header: false, text: '2', label: '3'")
-              + (letter.equals(UMLAUT) && random.nextBoolean() ? ", encoding: utf-8" : "");
+              + (letter.equals("\u00fc") ? ", encoding: windows-1252" : "");
       String name = json ? "a.jsonl" : "a.csv";
       List<AnnotatedText> others =
           new ArrayList<>(
@@ -187,7 +187,7 @@ class DamagedRecordsTest {
         .hasMessageContaining("line 3");
     assertThatThrownBy(
             () -> read(source("a.csv", "x,y\n" + "1,\u00e3\u00f0\u00e8\u00ef\n".repeat(9), "")))
-        .hasMessageContaining("neither UTF-8");
+        .hasMessageContaining("is not UTF-8 in line 2");
     assertThatThrownBy(
             () ->
                 read(

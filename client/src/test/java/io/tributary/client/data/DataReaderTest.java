@@ -35,20 +35,20 @@ final class DataReaderTest {
   void textInOtherEncodingsBecomesUtf8() {
     write(directory.resolve("a.txt"), "caf\u00e9 €".getBytes(Charset.forName("windows-1252")));
     write(directory.resolve("b.txt"), new byte[0]);
-    DataReading reading = read(folders(directory, null, TextEncoding.WINDOWS_1252));
+    DataReading reading = read(folders(directory, null, "windows-1252"));
 
     assertThat(texts(reading)).containsExactly("café €");
     assertThat(reading.emptyTexts()).isEqualTo(1);
     write(directory.resolve("a.txt"), "grün".getBytes(StandardCharsets.UTF_16LE));
-    assertThat(problems(read(folders(directory, null, TextEncoding.WINDOWS_1252))).get(0))
-        .contains("the file has a NUL character");
+    assertThat(problems(read(folders(directory, null, "windows-1252"))).get(0))
+        .contains("the file is not WINDOWS-1252 in line 1");
   }
 
   @Test
   void aLongFileInAnotherEncodingIsReadPieceByPieceWithinTheBounds() {
     String text = "a😀é".repeat(20_000); // pieces end within a character of two halves
     write(directory.resolve("a.txt"), text.getBytes(StandardCharsets.UTF_16));
-    DataSource source = folders(directory, null, TextEncoding.UTF_16);
+    DataSource source = folders(directory, null, "utf-16");
 
     assertThat(texts(read(source))).containsExactly(text);
     assertThatThrownBy(() -> DataReader.read(source, DataLimits.builder().maxBytes(25_000).build()))
@@ -70,17 +70,18 @@ final class DataReaderTest {
   @Test
   void everyBadFileIsNamedAndTheOthersAreRead() {
     Path latin = write(directory.resolve("a.txt"), new byte[] {'a', (byte) 0xE9, 'b'});
-    Path binary = write(directory.resolve("b.txt"), "x\0y");
+    Path binary = write(directory.resolve("b.txt"), "x\ny\0");
     write(directory.resolve("c.txt"), "fine");
 
-    DataReading reading = read(folders(directory, null, TextEncoding.UTF_8));
+    DataReading reading = read(folders(directory, null, "utf-8"));
 
     assertThat(texts(reading)).containsExactly("fine");
     assertThat(reading.problems()).hasSize(2);
     assertThat(reading.problems().get(0).file()).isEqualTo(latin.toString());
-    assertThat(reading.problems().get(0).message()).contains("byte 1 (0xe9)");
+    assertThat(reading.problems().get(0).message())
+        .contains("is not UTF-8 in line 1", "data.encoding");
     assertThat(reading.problems().get(1).file()).isEqualTo(binary.toString());
-    assertThat(reading.problems().get(1).message()).contains("has a NUL at byte 1");
+    assertThat(reading.problems().get(1).message()).contains("has a NUL character");
     assertThatThrownBy(reading::sound).hasMessageContaining("; " + binary);
   }
 

@@ -1,9 +1,9 @@
 package io.tributary.client.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
-import io.tributary.client.data.internal.files.Utf8Check;
 import io.tributary.common.random.CounterRandom;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -70,7 +70,12 @@ final class DataReadersFuzzTest {
 
   private DataSource source(DataFormat format, byte[] bytes) {
     Path file = Readings.write(directory.resolve("table"), bytes);
-    return new DataSource(file.toString(), format, List.of("body"), "kind", null, null, null, null);
+    return DataSource.builder()
+        .path(file.toString())
+        .format(format)
+        .text(List.of("body"))
+        .label("kind")
+        .build();
   }
 
   @Test
@@ -108,7 +113,9 @@ final class DataReadersFuzzTest {
       assertThat(reading.rows()).as(name).isLessThanOrEqualTo(LIMITS.maxRows());
       if (reading.dataset() != null) {
         ByteBuffer texts = ByteBuffer.wrap(reading.dataset().bytes());
-        assertThat(Utf8Check.malformedOffset(texts)).as(name).isEmpty();
+        assertThatCode(() -> StandardCharsets.UTF_8.newDecoder().decode(texts))
+            .as(name)
+            .doesNotThrowAnyException();
         assertThat(reading.dataset().byteCount()).as(name).isLessThanOrEqualTo(3 * bytes.length);
         assertThat(Readings.texts(reading)).as(name).noneMatch(text -> text.contains("\0"));
       }

@@ -38,7 +38,7 @@ final class DataSourceTest {
     assertThat(stated.labelFor("junk")).isEqualTo("spam");
     assertThat(stated.labelFor("0")).isEqualTo("ham");
     assertThat(stated.labelFor("other")).isEqualTo("other");
-    assertThat(stated.encoding()).isEqualTo(TextEncoding.WINDOWS_1252);
+    assertThat(stated.encoding()).isEqualTo("windows-1252");
     assertThat(read("{path: m, text: [subject, body], format: json-lines}").text())
         .containsExactly("subject", "body");
   }
@@ -76,7 +76,7 @@ final class DataSourceTest {
         "{path: a, format: csv, text: b, labels: {b: c}} | data.label is not: name the column",
         "{path: a, format: csv, text: b, delimiter: ';;'} | must be one character",
         "{path: a, format: csv, text: b, header: false} | must be the number of a column",
-        "{path: a, encoding: latin} | but must be one of utf-8, iso-8859-1",
+        "{path: a, encoding: latin} | but must name a character set",
         "{path: a, labels: {' ': c}} | must have a label of this site",
         "{path: a, labels: {b: ' '}} | must have a label of this site",
         "[a] | data",

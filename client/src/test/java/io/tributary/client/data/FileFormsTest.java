@@ -9,7 +9,6 @@ import io.tributary.common.model.Feature;
 import io.tributary.common.model.TextModelConfig;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,8 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class FileFormsTest {
-  private static final Feature X =
-      new Feature("x", null, null, null, null, Feature.Scale.SITE, null, null);
+  private static final Feature X = Feature.builder().name("x").scale(Feature.Scale.SITE).build();
 
   @TempDir Path directory;
 
@@ -149,22 +147,6 @@ class FileFormsTest {
   }
 
   @Test
-  void neitherMixedEncodingsNorOtherScriptsPassForWindows1252() {
-    Path mixed =
-        Readings.write(
-            directory.resolve("a.csv"),
-            "x,y\n1,\u00e9\n2,\u00c3\u00a9\n".getBytes(StandardCharsets.ISO_8859_1));
-    assertThatThrownBy(() -> reading(mixed, ""))
-        .hasMessageContaining("line 3 is UTF-8 but line 2 is not");
-    Path cyrillic =
-        Readings.write(
-            directory.resolve("b.csv"),
-            "x,y\n1,здоров\n".getBytes(Charset.forName("windows-1251")));
-    assertThatThrownBy(() -> reading(cyrillic, "")).hasMessageContaining("data.encoding");
-    assertThat(numbers(reading(cyrillic, "encoding: windows-1251"))).isEqualTo("1");
-  }
-
-  @Test
   void excelsUnicodeTextIsATable() {
     assertThat(
             numbers(
@@ -218,7 +200,7 @@ class FileFormsTest {
         new TableReading(
             table,
             IntStream.range(0, 2),
-            List.of(new Feature("x", null, List.of(0.0, most), null, null, null, null, null)),
+            List.of(Feature.builder().name("x").range(List.of(0.0, most)).build()),
             null);
     assertThatThrownBy(reading::understood).hasMessageFindingMatch("line 2: x has .*decimal-comma");
     assertThat(reading.check().refusal()).isNotNull();

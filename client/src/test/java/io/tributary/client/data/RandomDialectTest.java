@@ -99,8 +99,7 @@ class RandomDialectTest {
 
   private static Path saved(String text, Random random) throws IOException {
     Charset charset =
-        Charset.forName(
-            any(random, "UTF-8", "UTF-16", "UTF-16LE", "x-UTF-16LE-BOM", "windows-1252"));
+        Charset.forName(any(random, "UTF-8", "UTF-16", "x-UTF-16LE-BOM", "X-UTF-32LE-BOM"));
     boolean gzip = random.nextBoolean();
     Path file = Files.createTempFile("dialect", gzip ? ".csv.gz" : ".csv");
     try (OutputStream plain = Files.newOutputStream(file);

@@ -21,18 +21,30 @@ public final class Readings {
   }
 
   public static DataSource csv(Path file, String text, String label) {
-    return new DataSource(
-        file.toString(), DataFormat.CSV, List.of(text), label, null, null, null, null);
+    return DataSource.builder()
+        .path(file.toString())
+        .format(DataFormat.CSV)
+        .text(List.of(text))
+        .label(label)
+        .build();
   }
 
   static DataSource jsonLines(Path file, String text, String label) {
-    return new DataSource(
-        file.toString(), DataFormat.JSON_LINES, List.of(text), label, null, null, null, null);
+    return DataSource.builder()
+        .path(file.toString())
+        .format(DataFormat.JSON_LINES)
+        .text(List.of(text))
+        .label(label)
+        .build();
   }
 
-  static DataSource folders(Path directory, Map<String, String> labels, TextEncoding encoding) {
-    return new DataSource(
-        directory.toString(), DataFormat.FOLDERS, null, null, labels, null, null, encoding);
+  static DataSource folders(Path directory, Map<String, String> labels, String encoding) {
+    return DataSource.builder()
+        .path(directory.toString())
+        .format(DataFormat.FOLDERS)
+        .labels(labels)
+        .encoding(encoding)
+        .build();
   }
 
   public static DataReading read(DataSource source) {

@@ -77,7 +77,7 @@ class SiteDataTest {
 
   private static List<Integer> ids(TextTokens tokens) {
     List<Integer> ids = new ArrayList<>();
-    for (int i = 0; i < tokens.length(); i++) {
+    for (int i = 0; i < tokens.size(); i++) {
       ids.add(tokens.token(i));
     }
     return ids;
@@ -119,7 +119,7 @@ class SiteDataTest {
     write("1.txt", text.toString());
     Letters tokenizer = new Letters();
     SiteData data = SiteData.of(TextDataset.read(directory), tokenizer);
-    assertThat(data.by(DIGEST).orElseThrow().tokens().length()).isEqualTo(text.length() + 1);
+    assertThat(data.by(DIGEST).orElseThrow().tokens().size()).isEqualTo(text.length() + 1);
     assertThat(tokenizer.pieces).hasSizeGreaterThan(2).allMatch(length -> length <= 1 << 20);
     int at = 0;
     for (int length : tokenizer.pieces.subList(0, tokenizer.pieces.size() - 1)) {
@@ -176,7 +176,7 @@ class SiteDataTest {
           public void close() {}
         };
     SiteData data = SiteData.of(TextDataset.read(directory), strict);
-    assertThat(data.by(DIGEST).orElseThrow().tokens().length()).isEqualTo(text.length() + 1);
+    assertThat(data.by(DIGEST).orElseThrow().tokens().size()).isEqualTo(text.length() + 1);
   }
 
   @Test

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** How a site reads the values that a draft from another site's file has not seen. */
 class TableReadingTest {
   private static final int ROWS = 200;
-  private static final Label LABEL = new Label("y", List.of("0", "1"), null, null, null);
+  private static final Label LABEL = new Label("y", List.of("0", "1"), null, null, null, null);
 
   @TempDir private Path directory;
 

@@ -2,6 +2,7 @@ package io.tributary.client.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tributary.client.data.internal.texts.EqualTexts;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.random.CounterRandom;
 import java.nio.charset.StandardCharsets;
@@ -35,8 +36,7 @@ final class TextCopiesTest {
       for (int i = 0; i < 60; i++) {
         lines.add("a".repeat(1 + random.nextInt(3)) + random.nextInt(10));
       }
-      assertThat(new TextCopies(texts(lines)).count())
-          .isEqualTo(lines.size() - new HashSet<>(lines).size());
+      assertThat(texts(lines).copies()).isEqualTo(lines.size() - new HashSet<>(lines).size());
     }
   }
 
@@ -45,7 +45,7 @@ final class TextCopiesTest {
     // Joined: "aa\nbb\naa\nbb\naa\ncc"
     TokenizedTexts texts = texts(List.of("aa", "bb", "aa", "bb", "aa", "cc"));
     byte[] heldOut = "..................".getBytes(StandardCharsets.US_ASCII);
-    TextCopies copies = new TextCopies(texts);
+    EqualTexts copies = new EqualTexts(texts.tokens);
     assertThat(copies.acrossSplit((start, end) -> held(heldOut, start, end))).isZero();
     heldOut[0] = 'h';
     heldOut[1] = 'h';
@@ -60,9 +60,9 @@ final class TextCopiesTest {
     assertThat(copies.acrossSplit((start, end) -> held(heldOut, start, end))).isEqualTo(2);
   }
 
-  private static int held(byte[] heldOut, int start, int end) {
+  private static int held(byte[] heldOut, long start, long end) {
     int count = 0;
-    for (int i = start; i < end; i++) {
+    for (int i = (int) start; i < end; i++) {
       count += heldOut[i] == 'h' ? 1 : 0;
     }
     return count;

@@ -4,21 +4,16 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tributary.client.data.internal.files.Utf8Check;
 import io.tributary.common.config.UserErrorException;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.HexFormat;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 final class TextDatasetTest {
   @TempDir private Path directory;
@@ -96,47 +91,20 @@ final class TextDatasetTest {
   }
 
   @Test
-  void namesFileAndOffsetOfTheFirstByteThatIsNotUtf8() throws Exception {
+  void namesFileAndLineOfTheFirstByteThatIsNotUtf8() throws Exception {
     write("good.txt", "good");
     byte[] latin1 = new byte[20_000];
     Arrays.fill(latin1, (byte) 'a');
     latin1[0] = (byte) 0xC3; // a sound character of UTF-8
     latin1[1] = (byte) 0xA9;
+    latin1[16_000] = '\n';
     latin1[16_385] = (byte) 0xE9;
     Path bad = write("latin1.txt", latin1);
 
     assertThatThrownBy(() -> TextDataset.read(directory))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining(bad.toString())
-        .hasMessageContaining("byte 16385 (0xe9)");
-  }
-
-  @ParameterizedTest
-  @CsvSource({
-    "61 c3, 1",
-    "e2 82, 0",
-    "61 62 ff 63, 2",
-    "ed a0 80, 0",
-    "c0 80, 0",
-    "f5 80 80 80, 0"
-  })
-  void findsTruncatedOverlongAndSurrogateSequences(String hex, int offset) {
-    byte[] bytes = HexFormat.ofDelimiter(" ").parseHex(hex);
-
-    assertThat(Utf8Check.malformedOffset(ByteBuffer.wrap(bytes))).hasValue(offset);
-  }
-
-  @Test
-  void acceptsEveryCodePoint() {
-    StringBuilder all = new StringBuilder();
-    for (int code = 0; code <= Character.MAX_CODE_POINT; code++) {
-      if (code < Character.MIN_SURROGATE || code > Character.MAX_SURROGATE) {
-        all.appendCodePoint(code);
-      }
-    }
-
-    assertThat(Utf8Check.malformedOffset(ByteBuffer.wrap(all.toString().getBytes(UTF_8))))
-        .isEmpty();
+        .hasMessageContaining("is not UTF-8 in line 2");
   }
 
   @Test

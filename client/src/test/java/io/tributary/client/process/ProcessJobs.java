@@ -13,15 +13,24 @@ final class ProcessJobs {
   private ProcessJobs() {}
 
   static JobSpec job() {
-    return new JobSpec(
-        "tiny",
-        7L,
-        3,
-        Objective.LANGUAGE_MODEL,
-        new ModelSpec(null, 256, 8, 1, 2, 16, 8),
-        DataRules.DEFAULT,
-        new LocalTraining(null, 0.003, null, null, null, null, 4, null, 5),
-        new RoundRules(2, null, null, null, null, null, null, null),
-        UpdateRules.DEFAULT);
+    return JobSpec.builder()
+        .name("tiny")
+        .seed(7L)
+        .rounds(3)
+        .objective(Objective.LANGUAGE_MODEL)
+        .model(
+            ModelSpec.builder()
+                .vocabularySize(256)
+                .width(8)
+                .layers(1)
+                .heads(2)
+                .feedForwardWidth(16)
+                .contextLength(8)
+                .build())
+        .data(DataRules.DEFAULT)
+        .local(LocalTraining.builder().learningRate(0.003).batchSize(4).steps(5).build())
+        .round(new RoundRules(2, null, null, null, null, null, null, null))
+        .update(UpdateRules.DEFAULT)
+        .build();
   }
 }

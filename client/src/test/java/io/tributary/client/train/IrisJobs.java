@@ -18,15 +18,16 @@ public final class IrisJobs {
 
   static JobSpec job(DataRules data, LocalTraining local) {
     JobSpec job = job();
-    return new JobSpec(
-        job.name(),
-        job.seed(),
-        job.rounds(),
-        job.objective(),
-        job.model(),
-        data,
-        local,
-        new RoundRules(2, null, null, null, null, null, null, null),
-        job.update());
+    return JobSpec.builder()
+        .name(job.name())
+        .seed(job.seed())
+        .rounds(job.rounds())
+        .objective(job.objective())
+        .model(job.model())
+        .data(data)
+        .local(local)
+        .round(new RoundRules(2, null, null, null, null, null, null, null))
+        .update(job.update())
+        .build();
   }
 }

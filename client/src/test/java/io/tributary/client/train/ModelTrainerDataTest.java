@@ -40,15 +40,11 @@ final class ModelTrainerDataTest {
     write(30, "ham");
     trainer =
         ModelTrainer.watching(
-            new DataSource(
-                directory.resolve("t.csv").toString(),
-                null,
-                List.of("body"),
-                "kind",
-                null,
-                null,
-                null,
-                null),
+            DataSource.builder()
+                .path(directory.resolve("t.csv").toString())
+                .text(List.of("body"))
+                .label("kind")
+                .build(),
             null,
             new TrainingEngine(),
             true);

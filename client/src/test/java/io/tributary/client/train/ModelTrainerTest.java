@@ -46,20 +46,29 @@ final class ModelTrainerTest {
   }
 
   private static JobSpec job(LocalTraining local, String seedOf) {
-    return new JobSpec(
-        "tiny",
-        (long) seedOf.length(),
-        4,
-        Objective.LANGUAGE_MODEL,
-        new ModelSpec(null, 256, 8, 1, 2, 16, 8),
-        DataRules.DEFAULT,
-        local,
-        new RoundRules(1, null, null, null, null, null, null, null),
-        UpdateRules.DEFAULT);
+    return JobSpec.builder()
+        .name("tiny")
+        .seed((long) seedOf.length())
+        .rounds(4)
+        .objective(Objective.LANGUAGE_MODEL)
+        .model(
+            ModelSpec.builder()
+                .vocabularySize(256)
+                .width(8)
+                .layers(1)
+                .heads(2)
+                .feedForwardWidth(16)
+                .contextLength(8)
+                .build())
+        .data(DataRules.DEFAULT)
+        .local(local)
+        .round(new RoundRules(1, null, null, null, null, null, null, null))
+        .update(UpdateRules.DEFAULT)
+        .build();
   }
 
   private static LocalTraining adamW(double rate, int steps) {
-    return new LocalTraining(null, rate, null, null, null, null, 4, null, steps);
+    return LocalTraining.builder().learningRate(rate).batchSize(4).steps(steps).build();
   }
 
   private static float[] weights(JobSpec job) {
@@ -138,16 +147,15 @@ final class ModelTrainerTest {
   @Test
   void trainsAtTheRateOfTheRound() {
     LocalTraining falling =
-        new LocalTraining(
-            LocalTraining.Optimizer.SGD,
-            0.1,
-            1e-9,
-            LocalTraining.Schedule.LINEAR,
-            0.0,
-            null,
-            4,
-            null,
-            2);
+        LocalTraining.builder()
+            .optimizer(LocalTraining.Optimizer.SGD)
+            .learningRate(0.1)
+            .finalLearningRate(1e-9)
+            .learningRateSchedule(LocalTraining.Schedule.LINEAR)
+            .weightDecay(0.0)
+            .batchSize(4)
+            .steps(2)
+            .build();
     JobSpec job = job(falling, "seed");
 
     assertThat(largest(train(job, 1).delta())).isGreaterThan(1e-4);
@@ -195,7 +203,14 @@ final class ModelTrainerTest {
   @Test
   void refusesWhenTrainingDiverges() {
     LocalTraining wild =
-        new LocalTraining(LocalTraining.Optimizer.SGD, 10.0, null, null, 0.0, 1e30, 4, null, 200);
+        LocalTraining.builder()
+            .optimizer(LocalTraining.Optimizer.SGD)
+            .learningRate(10.0)
+            .weightDecay(0.0)
+            .gradientClippingNorm(1e30)
+            .batchSize(4)
+            .steps(200)
+            .build();
     float[] weights = weights(job(wild, "seed"));
     for (int i = 0; i < weights.length; i++) {
       weights[i] *= 0x1p60f;
@@ -215,7 +230,8 @@ final class ModelTrainerTest {
 
     assertThat(plan).isEqualTo(trainer.plan(job(adamW(0.01, 3), "seed")));
     assertThat(plan.steps()).isEqualTo(3);
-    LocalTraining epochs = new LocalTraining(null, 0.01, null, null, null, null, 4, 2, null);
+    LocalTraining epochs =
+        LocalTraining.builder().learningRate(0.01).batchSize(4).epochs(2).build();
     assertThat(trainer.plan(job(epochs, "seed")).steps())
         .isEqualTo((2 * plan.exampleCount() + 3) / 4);
   }
@@ -223,7 +239,8 @@ final class ModelTrainerTest {
   @Test
   @Tag("slow")
   void refusesMoreStepsThanCanBeCounted() {
-    LocalTraining endless = new LocalTraining(null, 0.01, null, null, null, null, 1, 10_000, null);
+    LocalTraining endless =
+        LocalTraining.builder().learningRate(0.01).batchSize(1).epochs(10_000).build();
     byte[] long1 = new byte[40_000_000];
     Arrays.fill(long1, (byte) 'a');
     Path file = directory.resolve("long.txt");

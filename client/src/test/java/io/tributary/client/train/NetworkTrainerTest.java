@@ -94,7 +94,8 @@ class NetworkTrainerTest {
   @Test
   void refusesWhatItsDataCannotServe() {
     LocalTraining local = IrisJobs.job().local();
-    JobSpec two = IrisJobs.job(new DataRules(null, null, List.of("setosa", "versicolor")), local);
+    JobSpec two =
+        IrisJobs.job(DataRules.builder().classes(List.of("setosa", "versicolor")).build(), local);
     assertThatThrownBy(() -> trainer().plan(two))
         .isInstanceOf(TaskRefusedException.class)
         .hasMessageContaining("1 labels of this site")
@@ -104,7 +105,7 @@ class NetworkTrainerTest {
   @Test
   void refusesAProximalTermThatTheNetworkWouldNotHave() {
     LocalTraining proximal =
-        new LocalTraining(null, 0.1, null, null, null, null, 8, null, 5).withProximalMu(0.1);
+        LocalTraining.builder().learningRate(0.1).batchSize(8).steps(5).build().withProximalMu(0.1);
     assertThatThrownBy(() -> trainer().plan(IrisJobs.job(IrisJobs.job().data(), proximal)))
         .isInstanceOf(TaskRefusedException.class)
         .hasMessageContaining("local.proximal-mu is 0.1");

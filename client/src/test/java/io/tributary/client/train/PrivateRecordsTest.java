@@ -299,7 +299,8 @@ class PrivateRecordsTest {
     assertThatThrownBy(
             () ->
                 job(LOGISTIC)
-                    .withLocal(new LocalTraining(null, 0.1, null, null, null, null, 4, 1, null)))
+                    .withLocal(
+                        LocalTraining.builder().learningRate(0.1).batchSize(4).epochs(1).build()))
         .hasMessageContaining("state local.steps");
   }
 

@@ -20,16 +20,25 @@ import org.junit.jupiter.api.Test;
 /** One engine for many sites: with the real engine, on a model of a few thousand parameters. */
 final class SharedEngineTest {
   private static final JobSpec JOB =
-      new JobSpec(
-          "tiny",
-          3L,
-          4,
-          Objective.LANGUAGE_MODEL,
-          new ModelSpec(null, 256, 8, 1, 2, 16, 8),
-          DataRules.DEFAULT,
-          new LocalTraining(null, 0.01, null, null, null, null, 4, null, 6),
-          new RoundRules(1, null, null, null, null, null, null, null),
-          UpdateRules.DEFAULT);
+      JobSpec.builder()
+          .name("tiny")
+          .seed(3L)
+          .rounds(4)
+          .objective(Objective.LANGUAGE_MODEL)
+          .model(
+              ModelSpec.builder()
+                  .vocabularySize(256)
+                  .width(8)
+                  .layers(1)
+                  .heads(2)
+                  .feedForwardWidth(16)
+                  .contextLength(8)
+                  .build())
+          .data(DataRules.DEFAULT)
+          .local(LocalTraining.builder().learningRate(0.01).batchSize(4).steps(6).build())
+          .round(new RoundRules(1, null, null, null, null, null, null, null))
+          .update(UpdateRules.DEFAULT)
+          .build();
   private static final SiteName NORTH = new SiteName("north");
   private static final SiteName SOUTH = new SiteName("south");
   private static final SiteData SHORT = text("to be or not to be, it is. ", 30);

@@ -69,11 +69,6 @@ public final class Passes {
   private final Clock clock;
   private final Set<String> usedCodes = ConcurrentHashMap.newKeySet();
 
-  /** Writes the tokens of a home that the caller holds. */
-  public Passes(Path home, Rules rules, Clock clock) throws IOException {
-    this(home, rules, null, clock);
-  }
-
   /** The same for a page with single sign-on, unless {@code groups} is null. */
   public Passes(Path home, Rules rules, @Nullable GroupRoles groups, Clock clock)
       throws IOException {
@@ -194,16 +189,7 @@ public final class Passes {
   }
 
   private Claim spend(String code) throws NotSignedInException {
-    // Older commands sign with the token alone. A copy of that must not buy anybody's name.
-    Optional<Claim> claim =
-        Claim.verified(code, token + key)
-            .or(
-                () ->
-                    Claim.verified(code, token)
-                        .filter(old -> old.holder().isEmpty())
-                        .filter(
-                            old ->
-                                old.kind() == Claim.Kind.ADMIN || old.kind() == Claim.Kind.VIEW));
+    Optional<Claim> claim = Claim.verified(code, token + key);
     usedCodes.removeIf(id -> Claim.isOver(id, clock));
     return claim
         .filter(good -> usedCodes.add(good.id()) && !Claim.isOver(good.id(), clock))

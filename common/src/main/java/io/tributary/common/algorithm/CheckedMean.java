@@ -31,11 +31,6 @@ public record CheckedMean(WeightedMean mean, boolean equalSteps, long examplesFo
   /** Their longest mean length after equal steps, in plain median norms. */
   private static final double MOST_NORMS = 4;
 
-  /** For sites whose steps do not follow their data. */
-  public CheckedMean(WeightedMean mean, boolean equalSteps) {
-    this(mean, equalSteps, 0);
-  }
-
   /**
    * The rule by which a job's rounds are folded: its own, checked if it is a weighted mean with
    * both bounds.
@@ -50,7 +45,7 @@ public record CheckedMean(WeightedMean mean, boolean equalSteps, long examplesFo
     return local.steps() != null
             && new SiteSteps(1, LocalTraining.MAX_STEPS).equals(local.siteSteps())
         ? new CheckedMean(mean, true, (long) local.steps() * local.batchSize())
-        : new CheckedMean(mean, local.steps() != null && local.siteSteps() == null);
+        : new CheckedMean(mean, local.steps() != null && local.siteSteps() == null, 0);
   }
 
   @Override

@@ -50,128 +50,6 @@ public record LocalTraining(
   /** Most optimizer steps of one round. */
   public static final int MAX_STEPS = 100_000_000;
 
-  /** Without joint steps. */
-  public LocalTraining(
-      Optimizer optimizer,
-      Double learningRate,
-      Double finalLearningRate,
-      Schedule learningRateSchedule,
-      Double weightDecay,
-      Double gradientClippingNorm,
-      Integer batchSize,
-      Integer epochs,
-      Integer steps,
-      Double proximalMu,
-      SiteSteps siteSteps,
-      Map<String, Double> classWeights,
-      Head head,
-      Integer headVersion) {
-    this(
-        optimizer,
-        learningRate,
-        finalLearningRate,
-        learningRateSchedule,
-        weightDecay,
-        gradientClippingNorm,
-        batchSize,
-        epochs,
-        steps,
-        proximalMu,
-        siteSteps,
-        classWeights,
-        head,
-        headVersion,
-        null);
-  }
-
-  /** With the first version of a noisy head. */
-  public LocalTraining(
-      Optimizer optimizer,
-      Double learningRate,
-      Double finalLearningRate,
-      Schedule learningRateSchedule,
-      Double weightDecay,
-      Double gradientClippingNorm,
-      Integer batchSize,
-      Integer epochs,
-      Integer steps,
-      Double proximalMu,
-      SiteSteps siteSteps,
-      Map<String, Double> classWeights,
-      Head head) {
-    this(
-        optimizer,
-        learningRate,
-        finalLearningRate,
-        learningRateSchedule,
-        weightDecay,
-        gradientClippingNorm,
-        batchSize,
-        epochs,
-        steps,
-        proximalMu,
-        siteSteps,
-        classWeights,
-        head,
-        null);
-  }
-
-  /** With a head that is trained like all other tensors. */
-  public LocalTraining(
-      Optimizer optimizer,
-      Double learningRate,
-      Double finalLearningRate,
-      Schedule learningRateSchedule,
-      Double weightDecay,
-      Double gradientClippingNorm,
-      Integer batchSize,
-      Integer epochs,
-      Integer steps,
-      Double proximalMu,
-      SiteSteps siteSteps,
-      Map<String, Double> classWeights) {
-    this(
-        optimizer,
-        learningRate,
-        finalLearningRate,
-        learningRateSchedule,
-        weightDecay,
-        gradientClippingNorm,
-        batchSize,
-        epochs,
-        steps,
-        proximalMu,
-        siteSteps,
-        classWeights,
-        null);
-  }
-
-  /** Without a proximal term, the same number of steps at every site. */
-  public LocalTraining(
-      Optimizer optimizer,
-      Double learningRate,
-      Double finalLearningRate,
-      Schedule learningRateSchedule,
-      Double weightDecay,
-      Double gradientClippingNorm,
-      Integer batchSize,
-      Integer epochs,
-      Integer steps) {
-    this(
-        optimizer,
-        learningRate,
-        finalLearningRate,
-        learningRateSchedule,
-        weightDecay,
-        gradientClippingNorm,
-        batchSize,
-        epochs,
-        steps,
-        null,
-        null,
-        null);
-  }
-
   /** AdamW with the defaults, for so many steps at every site. */
   public static LocalTraining ofSteps(double learningRate, int batchSize, int steps) {
     return builder().learningRate(learningRate).batchSize(batchSize).steps(steps).build();
@@ -262,7 +140,7 @@ public record LocalTraining(
     }
     proximalMu = proximalMu == null ? 0.0 : proximalMu;
     Checks.range("local.proximal-mu", proximalMu, 0, 1_000);
-    head = head == Head.TRAINED ? null : head; // older sites refuse a key that they do not know
+    head = head == Head.TRAINED ? null : head; // the default is absent from the digest
     if (headVersion != null) {
       Checks.range("local.head-version", headVersion, 1, 2);
       headVersion = head == Head.NOISY && headVersion > 1 ? headVersion : null;

@@ -29,16 +29,7 @@ public record ServerStep(
     Algorithm.Round round) {
   /** FedAvg. */
   public static final ServerStep AVERAGING =
-      new ServerStep(new Sgd(), 1, Optional.empty(), Optional.empty());
-
-  /** The step of a server optimizer alone. */
-  public ServerStep(
-      ServerOptimizer optimizer,
-      double learningRate,
-      Optional<Path> stateBefore,
-      Optional<Path> stateAfter) {
-    this(optimizer, learningRate, stateBefore, stateAfter, new FedAvg(), null);
-  }
+      new ServerStep(new Sgd(), 1, Optional.empty(), Optional.empty(), new FedAvg(), null);
 
   /** Vectors that the coordinator keeps from round to round. */
   public static int stateVectors(ServerOptimizer optimizer, Algorithm algorithm) {

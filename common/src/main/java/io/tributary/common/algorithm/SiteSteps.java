@@ -28,15 +28,4 @@ public record SiteSteps(Integer least, Integer most, Integer minPasses) {
       Checks.range("local.site-steps.min-passes", minPasses, 1, 10_000);
     }
   }
-
-  /** Without a minimum of passes, it prints as in earlier releases. */
-  @Override
-  public String toString() {
-    return "SiteSteps[least="
-        + least
-        + ", most="
-        + most
-        + (minPasses == null ? "" : ", minPasses=" + minPasses)
-        + "]";
-  }
 }

@@ -39,23 +39,6 @@ public final class UpdateTiles implements AutoCloseable {
     this.bytes = null;
   }
 
-  /**
-   * For how much one of the three means counts updates of which only the {@link #norm}s are here.
-   */
-  public static FoldCounts countsByNorms(
-      Aggregator mean, FixedPoint format, List<FoldInput> inputs, Map<Digest, Double> norms)
-      throws IOException {
-    return countsByNorms(
-        mean,
-        format,
-        inputs,
-        norms,
-        (all, counted) -> {
-          throw new IOException(
-              "the rule " + mean.name() + " needs more of the updates than their norms");
-        });
-  }
-
   /** Adds updates where they are kept. */
   @FunctionalInterface
   public interface RemoteMean {

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The versions of an analysis's states and sums. A stored job keeps its format, so that it can be
- * finished and replayed. A new job gets the oldest that serves it, so that older sites take part.
+ * finished and replayed. A new job gets the oldest that serves it.
  */
 public enum AnalysisFormat {
   /** Merges the intervals of a curve, and under pooled cells finds only rare zeros and ones. */
@@ -76,7 +76,7 @@ public enum AnalysisFormat {
   }
 
   /** Whether trees have more covariates or classes than sites without format 4 take. */
-  public static boolean isTooLargeForV1(AnalysisRules trees) {
+  private static boolean isTooLargeForV1(AnalysisRules trees) {
     return trees.covariates().size() > MAX_COVARIATES_IN_V1
         || trees.outcome().levels().size() > MAX_CLASSES_IN_V1;
   }

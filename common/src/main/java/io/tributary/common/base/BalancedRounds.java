@@ -6,6 +6,7 @@ import io.tributary.common.algorithm.ServerRules;
 import io.tributary.common.algorithm.UnweightedMean;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Objective;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
@@ -41,9 +42,21 @@ public final class BalancedRounds {
 
   private BalancedRounds() {}
 
-  /** Whether a job has the schedule, or its form in release 0.4.0. */
+  /** Whether a job has the schedule. */
   public static boolean areIn(JobSpec job) {
-    return job.schedule() != null || ProseRule.appliesTo(job);
+    return job.schedule() != null;
+  }
+
+  /**
+   * Whether a stored job ran such rounds, which release 0.4.0 did without the key. Its best round
+   * follows from that, and must not change.
+   */
+  public static boolean wereIn(JobSpec job) {
+    return areIn(job)
+        || (job.objective() == Objective.LANGUAGE_MODEL
+            && TunedDefaults.spreadsPasses(job)
+            && job.aggregation().equals(MEAN)
+            && job.server().optimizer().equals(MOMENTUM));
   }
 
   /** Returns the steps of a site over all rounds of a job that has the schedule. */

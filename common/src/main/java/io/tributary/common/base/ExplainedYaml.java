@@ -48,7 +48,7 @@ public final class ExplainedYaml {
   public static String of(StatedJob stated, JobSpec job) {
     ExplainedYaml yaml = new ExplainedYaml(stated, job);
     JobMethod.name(job).ifPresent(name -> yaml.out.append("# method: " + name + "\n"));
-    stated.pinned().ifPresent(version -> yaml.out.append("# defaults: " + version + "\n"));
+
     JobMethod.warnings(stated, job).forEach(line -> yaml.out.append("# warning: " + line + "\n"));
     if (job.keep() == null && job.rounds() > 0 && job.analysis() == null) {
       yaml.out.append(
@@ -78,10 +78,7 @@ public final class ExplainedYaml {
         continue;
       }
       String why =
-          "# "
-              + (value.equals(resolved.path(each.getKey()))
-                  ? origin(key)
-                  : "as the job began under an earlier release");
+          "# " + (value.equals(resolved.path(each.getKey())) ? origin(key) : "as the job began");
       String text = ConfigReader.toYaml(Map.of(each.getKey(), value));
       int end = text.indexOf('\n');
       // A comment cannot stand within a text of several lines.

@@ -7,23 +7,19 @@ import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.Momentum;
 import io.tributary.common.algorithm.ServerRules;
 import io.tributary.common.algorithm.SiteSteps;
-import io.tributary.common.config.Kinds;
 import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.job.ScheduleRules;
 import io.tributary.common.job.internal.PrivateScore;
-import io.tributary.common.job.internal.keys.DefaultsVersion;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.model.Architecture;
-import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.PositionRules;
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
-import io.tributary.common.older.marks.StatedMarks;
 import io.tributary.common.tags.Tag;
 import io.tributary.common.time.Timeout;
 import java.math.BigDecimal;
@@ -35,9 +31,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntSupplier;
-import java.util.function.Predicate;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -48,99 +42,6 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class FineTuningDefaults {
-  /**
-   * The defaults that an earlier release did not have. Whatever sets one asks {@link
-   * StatedJob#takes} first. So a job's file can still be read as that release read it, to resume a
-   * stored job, or without the defaults that its sites cannot follow.
-   */
-  public enum NewDefault {
-    SENTENCE_POOLING(Release.E71CF6D4, Sites.NEWER),
-    TAGGER_PRIOR(Release.E71CF6D4, Sites.NEWER),
-    TRAINED_TOKENS(Release.E71CF6D4, Sites.NEWER),
-    TUNED_STEPS(Release.E71CF6D4, Sites.ALL),
-    SETTINGS_OF_INITIAL_WEIGHTS(Release.E71CF6D4, Sites.ALL),
-    PASS_EACH_ROUND(Release.D3DFAFFE, Sites.ALL),
-    PASS_OVER_ALL_ROUNDS(Release.D3DFAFFE, Sites.NEWER),
-    BEGIN_TOKEN(Release.D3DFAFFE, Sites.NEWER),
-    FULL_WEIGHTS(Release.D3DFAFFE, Sites.ALL),
-    SOLVED_HEAD(Release.D3DFAFFE, Sites.NEWER),
-    WHOLE_IMAGE(Release.D3DFAFFE, Sites.NEWER),
-    PATIENT_IDS(Release.D3DFAFFE, Sites.NEWER),
-    BEST_ROUND(Release.D3DFAFFE, Sites.ALL),
-    SGD_RATE(Release.F0BE87FC, Sites.ALL),
-    NOISY_HEAD(Release.F0BE87FC, Sites.NEWER),
-    SOLVED_HEAD_2(Release.F0BE87FC, Sites.NEWER),
-    CONTINUED_HEAD(Release.F0BE87FC, Sites.NEWER),
-    NATIVE_ENCODERS(Release.F0BE87FC, Sites.NEWER),
-    WHOLE_TEXTS(Release.F0BE87FC, Sites.NEWER),
-    ROUNDS_BY_SIZE(Release.F0BE87FC, Sites.ALL),
-    SOLVED_TABLE(Release.F0BE87FC, Sites.NEWER),
-    BALANCED_ROUNDS(Release.E80562DA, Sites.ALL),
-    NATIVE_ENCODERS_2(Release.E80562DA, Sites.NEWER),
-    PRIVATE_ANSWERS(Release.E80562DA, Sites.ALL),
-    NOISY_HEAD_2(Release.E80562DA, Sites.NEWER),
-    NATIVE_DECODERS(Release.E80562DA, Sites.NEWER),
-    TEXT_PREFIX(Release.E80562DA, Sites.NEWER),
-    IMAGE_RATE(Release.E80562DA, Sites.ALL),
-    /** The planner applies this and the next one, if no site is lost by them. */
-    SITE_VALUES(Release.E80562DA, Sites.ALL),
-    POOLED_CELLS(Release.E80562DA, Sites.ALL),
-    NAMED_SCHEDULE(Release.FAA16011, Sites.NEWER),
-    WHOLE_CONVERSATIONS(Release.FAA16011, Sites.NEWER),
-    TOOL_FORMAT(Release.FAA16011, Sites.NEWER),
-    NATIVE_GRANITE_4(Release.FAA16011, Sites.NEWER),
-    JOINT_STEPS(Release.FAA16011, Sites.NEWER);
-
-    /** The releases that read {@code model.from}, newest first. */
-    public enum Release {
-      FAA16011(DefaultsVersion.V0_5_0),
-      E80562DA(DefaultsVersion.V0_4_0),
-      F0BE87FC(DefaultsVersion.V0_3_0),
-      D3DFAFFE(DefaultsVersion.V0_2_0),
-      E71CF6D4(DefaultsVersion.V0_2_0);
-
-      /** The first version after it that a job can pin. */
-      private final DefaultsVersion next;
-
-      Release(DefaultsVersion next) {
-        this.next = next;
-      }
-
-      /** The defaults that came after it. */
-      public Set<NewDefault> laterDefaults() {
-        return later(any -> true);
-      }
-
-      /** Those of them that its sites cannot follow. */
-      public Set<NewDefault> unknownToSites() {
-        return later(each -> each.sites == Sites.NEWER);
-      }
-
-      private Set<NewDefault> later(Predicate<NewDefault> wanted) {
-        return Stream.of(NewDefault.values())
-            .filter(each -> compareTo(each.lastWithout) >= 0 && wanted.test(each))
-            .collect(Collectors.toUnmodifiableSet());
-      }
-    }
-
-    /** Which sites can follow a default. */
-    private enum Sites {
-      ALL,
-      NEWER
-    }
-
-    private final Release lastWithout;
-    private final Sites sites;
-
-    NewDefault(Release lastWithout, Sites sites) {
-      this.lastWithout = lastWithout;
-      this.sites = sites;
-    }
-
-    DefaultsVersion since() {
-      return lastWithout.next;
-    }
-  }
 
   /** The mean of the sites' updates is shorter than each of them. Momentum makes up for that. */
   public static final ServerRules SERVER = ServerRules.of(new Momentum(0.6));
@@ -227,40 +128,19 @@ public final class FineTuningDefaults {
    * Returns the checkpoint as described for the engine that the job and its initial weights need.
    */
   static Pretrained checkpoint(StatedJob stated) {
-    Pretrained read = withToolsIfTaken(stated, Objects.requireNonNull(stated.pretrained()));
+    Pretrained read = Objects.requireNonNull(stated.pretrained());
     boolean lacksBiases =
         !read.model().biases()
             && stated.keys().at("/model/tuning/kind").asText().equals("bias-only");
-    NewDefault builtIn =
-        read.model().causal() ? NewDefault.NATIVE_DECODERS : NewDefault.NATIVE_ENCODERS;
-    boolean needsPyTorch =
-        stated.start() != null
-            ? Architecture.of(stated.start()).isPresent()
-            : lacksBiases
-                || !stated.takes(builtIn)
-                || (PyTorchDescription.isGranite4(read.model().base())
-                    && !stated.takes(NewDefault.NATIVE_GRANITE_4))
-                || (PyTorchDescription.needsSecondVersion(read.model().base())
-                    && !stated.takes(NewDefault.NATIVE_ENCODERS_2));
-    return needsPyTorch ? PyTorchDescription.describe(read) : read;
-  }
 
-  private static Pretrained withToolsIfTaken(StatedJob stated, Pretrained read) {
-    BaseModel base = read.model().base();
-    if (base.chatFormat() == null
-        || base.chatFormat().tools() == null
-        || stated.takes(NewDefault.TOOL_FORMAT)
-        || stated.states("model.chat-format.tools")) {
-      return read;
-    }
-    base = Kinds.with(base, "chat-format", Kinds.with(base.chatFormat(), "tools", null));
-    return Kinds.with(read, "model", read.model().edit().base(base).build());
+    boolean needsPyTorch =
+        stated.start() != null ? Architecture.of(stated.start()).isPresent() : lacksBiases;
+    return needsPyTorch ? PyTorchDescription.describe(read) : read;
   }
 
   /** Returns the pooling of a job that states none; null for the checkpoint's own. */
   static HeadRules.@Nullable Pooling pooling(StatedJob stated, Pretrained checkpoint) {
-    return (stated.startsFromWeights() || !stated.takes(NewDefault.SENTENCE_POOLING))
-            && !checkpoint.model().base().classifier()
+    return stated.startsFromWeights() && !checkpoint.model().base().classifier()
         ? HeadRules.Pooling.FAMILY
         : null;
   }
@@ -286,11 +166,9 @@ public final class FineTuningDefaults {
       fill("model.tuning.kind", "head-only", why);
     }
     fill("rounds", tunes("head-only") ? 1 : 5, why);
-    if (stated.takes(NewDefault.NOISY_HEAD_2)) {
-      fill("local.head-version", 2, why);
-      if (tunes("head-only")) {
-        fill("data.held-out-share", PrivateScore.HELD_OUT_SHARE, why);
-      }
+    fill("local.head-version", 2, why);
+    if (tunes("head-only")) {
+      fill("data.held-out-share", PrivateScore.HELD_OUT_SHARE, why);
     }
   }
 
@@ -322,25 +200,22 @@ public final class FineTuningDefaults {
       fill("model.tuning.targets", TuningRules.BLOCK_LAYERS, USUAL);
     }
     // Initial weights were trained on the images as their own job prepared them.
-    if (readsImages && stated.takes(NewDefault.WHOLE_IMAGE) && !stated.startsFromWeights()) {
+    if (readsImages && !stated.startsFromWeights()) {
       fill("data.whole-image", true, "default for images");
     }
-    if (readsImages && stated.takes(NewDefault.PATIENT_IDS)) {
+    if (readsImages) {
       fill("data.patient-ids", true, "default for images");
     }
-    // The key is set only where it changes something, so that older sites can take all other jobs.
-    if (tokens.addsBegin()
-        && model.stack() == Stack.DECODER
-        && stated.takes(NewDefault.BEGIN_TOKEN)) {
+
+    if (tokens.addsBegin() && model.stack() == Stack.DECODER) {
       fill("data.begin-token", true, "the checkpoint's tokenizer adds one");
     }
   }
 
-  /** Trained position embeddings of initial weights from an earlier release are shorter. */
+  /** Initial weights without a window have trained only that many position embeddings. */
   private boolean readsWholeConversations() {
     return writes
         && model.head().kind() != HeadRules.Kind.MASKED_LM
-        && stated.takes(NewDefault.WHOLE_CONVERSATIONS)
         && !stated.states("model.context-length")
         && !(stated.startsFromWeights()
             && (stated.start() == null || stated.start().head().window() == null)
@@ -356,9 +231,7 @@ public final class FineTuningDefaults {
           TEXT_TOKENS,
           "default: plain text is read in windows, and only a longer conversation takes more memory");
     }
-    if (!stated.takes(NewDefault.WHOLE_TEXTS)
-        || !TextWindows.suit(model)
-        || is("model.head.pairs", "true")) {
+    if (!TextWindows.suit(model) || is("model.head.pairs", "true")) {
       return;
     }
     String key = "model.head.window";
@@ -376,7 +249,7 @@ public final class FineTuningDefaults {
         "default: a longer text is read whole, in windows");
   }
 
-  /** A model that was trained with a prefix keeps it, even if that leaves older sites out. */
+  /** A model that was trained with a prefix keeps it. */
   void fillPrefix() {
     if (model.head().perToken() || is("model.head.pairs", "true")) {
       return;
@@ -385,8 +258,7 @@ public final class FineTuningDefaults {
     String inherited = Objects.requireNonNullElse(stated.start(), model).head().prefix();
     if (inherited != null) {
       fill(key, inherited, "as in the model that the job starts from");
-    } else if (stated.takes(NewDefault.TEXT_PREFIX)
-        && !stated.startsFromWeights()
+    } else if (!stated.startsFromWeights()
         && has("model.head.window")
         && E5.matcher(model.base().name()).matches()) {
       fill(key, "query: ", "default for e5, which was trained with it");
@@ -404,8 +276,6 @@ public final class FineTuningDefaults {
       fill("rounds", 10, "default under DP-SGD");
     } else if (hasSchedule()) {
       fill("rounds", BalancedRounds.ROUNDS, BALANCED + "; large sites get more");
-    } else if (balancesRounds()) {
-      fill("rounds", BalancedRounds.ROUNDS, BALANCED + "; large sites get more, and prose fewer");
     }
     fill(
         "rounds",
@@ -434,7 +304,7 @@ public final class FineTuningDefaults {
 
   void fillTraining(boolean solvesHead, @Nullable List<String> classes) {
     boolean sized = has("local.steps") || has("local.epochs");
-    if (is("local.optimizer", "sgd") && stated.takes(NewDefault.SGD_RATE)) {
+    if (is("local.optimizer", "sgd")) {
       fill(
           "local.learning-rate",
           rounded(sgdRate()),
@@ -446,21 +316,19 @@ public final class FineTuningDefaults {
       fillPrivate();
     } else if (hasSchedule()) {
       fillSchedule();
-    } else if (balancesRounds()) {
-      fillProseRounds();
     }
     if (!sized) {
       if (solvesHead && !noisy && tunes("lora")) {
         fillUnderSolvedHead();
       }
-      if (classes != null && stated.takes(NewDefault.TAGGER_PRIOR)) {
+      if (classes != null) {
         fillPrior(classes);
       }
-      if (stated.takes(NewDefault.BEST_ROUND) && JobKeys.canKeepBest(job)) {
+      if (JobKeys.canKeepBest(job)) {
         fill("keep", "best", USUAL);
       }
       // DP-SGD needs large batches, and its accountant a fixed number of steps.
-      if (!noisy && !has("local.site-steps") && stated.takes(NewDefault.TUNED_STEPS)) {
+      if (!noisy && !has("local.site-steps")) {
         fillSteps();
       }
     }
@@ -480,19 +348,14 @@ public final class FineTuningDefaults {
   private boolean hasSchedule() {
     return stated.states("schedule")
         ? !ScheduleKeys.asksForNone(stated)
-        : stated.takes(NewDefault.NAMED_SCHEDULE) && balancesRounds();
-  }
-
-  private boolean balancesRounds() {
-    return ScheduleKeys.suit(stated, model.head(), tunes("lora"))
-        && ScheduleKeys.ownMethod(stated).isEmpty();
+        : ScheduleKeys.suit(stated, model.head(), tunes("lora"))
+            && ScheduleKeys.ownMethod(stated).isEmpty();
   }
 
   private boolean isFedAvg() {
     return job.at("/algorithm/name").asText("fedavg").equals("fedavg");
   }
 
-  /** A program that copies the job without its schedule gets the rounds of release 0.4.0. */
   private void fillSchedule() {
     fill(
         "schedule",
@@ -520,23 +383,7 @@ public final class FineTuningDefaults {
         BalancedRounds.PASSES,
         BALANCED + "; set it by schedule.passes");
     fill("keep", "last", BALANCED + ": answers still improve while the validation loss rises");
-    fillBalanced();
-  }
 
-  private void fillProseRounds() {
-    int rounds = Math.min(BalancedRounds.ROUNDS, job.path("rounds").asInt(BalancedRounds.ROUNDS));
-    fill(
-        "local.steps",
-        BalancedRounds.SMALL_SITE_STEPS / rounds,
-        BALANCED + "; a large site takes more");
-    fill(
-        "local.site-steps",
-        new SiteSteps(1, LocalTraining.MAX_STEPS, BalancedRounds.PASSES),
-        BALANCED);
-    fillBalanced();
-  }
-
-  private void fillBalanced() {
     fill("local.batch-size", 2, BALANCED);
     if (!has("local.learning-rate") && tunes("lora")) {
       fill("local.learning-rate", 0.0015, BALANCED);
@@ -576,7 +423,6 @@ public final class FineTuningDefaults {
     String why = "default under DP-SGD";
     if (model.head().kind() == HeadRules.Kind.CAUSAL_LM
         && tunes("lora")
-        && stated.takes(NewDefault.PRIVATE_ANSWERS)
         && Stream.of("local.steps", "local.epochs", "local.batch-size", "local.learning-rate")
             .noneMatch(this::has)
         && !is("model.tuning.freeze-a", "false")) {
@@ -619,7 +465,6 @@ public final class FineTuningDefaults {
         || (noisy
             && model.head().kind() == HeadRules.Kind.CAUSAL_LM
             && tunes("lora")
-            && stated.takes(NewDefault.JOINT_STEPS)
             && stated.impliedHead() == null
             && stated.keys().path("rounds").asInt(1) > 0
             && Stream.of(
@@ -668,7 +513,7 @@ public final class FineTuningDefaults {
     if (!has("local.learning-rate")) {
       // At one rate, Adam changes a layer's output in proportion to its width. MiniLM's is 384.
       double rate = (model.head().perToken() ? 0.003 : 0.001) * Math.min(1, 384.0 / model.width());
-      if (readsImages && stated.takes(NewDefault.IMAGE_RATE)) {
+      if (readsImages) {
         rate /= 5; // at the rate of texts, the adapters make DINOv2 worse than it was
       }
       fill("local.learning-rate", rounded(rate), why);
@@ -692,18 +537,18 @@ public final class FineTuningDefaults {
   }
 
   private void fillSteps() {
-    boolean spreads = stated.takes(NewDefault.PASS_OVER_ALL_ROUNDS);
+
     if (readsImages
         && tunes("head-only")
         && !has("local.batch-size")
         && !UnresolvedJob.augments(job)) {
-      fillImageHead(spreads);
+      fillImageHead();
       return;
     }
     String why = "default: a round follows the site's data";
     // A language model's step is slow, so its one pass is spread over all rounds.
-    fill("local.site-steps", writes && spreads ? onePass(1) : TunedDefaults.BY_DATA, why);
-    if (!writes && stated.takes(NewDefault.PASS_EACH_ROUND)) {
+    fill("local.site-steps", writes ? onePass(1) : TunedDefaults.BY_DATA, why);
+    if (!writes) {
       fill("local.epochs", 1, why);
     }
     if (!has("local.batch-size") && tunes("lora")) {
@@ -719,13 +564,11 @@ public final class FineTuningDefaults {
     }
   }
 
-  private void fillImageHead(boolean spreads) {
+  private void fillImageHead() {
     String why = "default for a head on images";
     int steps = 60; // each image is encoded once, so further steps cost next to nothing
     fill("local.steps", steps, why);
-    if (spreads) {
-      fill("local.site-steps", onePass(steps), why);
-    }
+    fill("local.site-steps", onePass(steps), why);
     if (!has("local.learning-rate")) {
       // At a constant rate, a regression's answers swing from round to round.
       fill("local.final-learning-rate", 0.0001, why);
@@ -742,11 +585,10 @@ public final class FineTuningDefaults {
     if (!frozen.isEmpty()
         && tunes("lora")
         && !stated.states("model.tuning.tokens")
-        && !stated.startsFromWeights()
-        && stated.takes(NewDefault.TRAINED_TOKENS)) {
+        && !stated.startsFromWeights()) {
       fill("model.tuning.tokens", frozen, "default: the base never learned these tokens");
     }
-    if (has("aggregation") || !stated.takes(NewDefault.FULL_WEIGHTS)) {
+    if (has("aggregation")) {
       return;
     }
     String why = USUAL + ": a site counts with all its examples";
@@ -756,7 +598,7 @@ public final class FineTuningDefaults {
       // rounding moves a mean over 100 examples by about 0.00001.
       int spareBits = Math.max(0, scaleBits(whole) - 10);
       double weight = Math.scalb(whole.update().maxWeight().doubleValue(), spareBits);
-      fill("update.max-weight", Math.min(StatedMarks.WEIGHT, (long) weight), why);
+      fill("update.max-weight", Math.min(JobKeys.MAX_MASKED_WEIGHT, (long) weight), why);
     }
   }
 

@@ -2,21 +2,16 @@ package io.tributary.common.base;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.tributary.common.base.FineTuningDefaults.NewDefault;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.exchange.Exchanges;
-import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.Objective;
 import io.tributary.common.job.internal.keys.HeadObstacles;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.model.HeadRules;
-import io.tributary.common.model.KebabCase;
 import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
 import io.tributary.common.model.VisionRules;
-import io.tributary.common.older.marks.StatedMarks;
 import io.tributary.common.store.Json;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -47,11 +42,7 @@ final class FineTuningResolver {
 
   static StatedJob.Resolved resolve(StatedJob stated, IntSupplier sites) {
     StatedJob.Resolved found = withBestHead(stated, sites);
-    // The fallback of joint steps has local ones, in which each site adds its whole noise.
-    if (!stated.states(SHARED_NOISE)
-        || (found.job().objective() == Objective.LANGUAGE_MODEL
-            && !JointSteps.areIn(found.job())
-            && !stated.defaults().contains(KebabCase.of(NewDefault.JOINT_STEPS)))) {
+    if (!stated.states(SHARED_NOISE)) {
       return found;
     }
     // This key comes last, because it is refused until the head is noisy.
@@ -62,9 +53,7 @@ final class FineTuningResolver {
 
   private static StatedJob.Resolved withBestHead(StatedJob stated, IntSupplier sites) {
     StatedJob.Resolved trained = new FineTuningResolver(stated).resolve(sites, false);
-    if (FineTuningDefaults.whyHeadIsTrained(stated).isPresent()
-        || !(stated.asksForSolvedHead()
-            || stated.takes(stated.isPrivate() ? NewDefault.NOISY_HEAD : NewDefault.SOLVED_HEAD))) {
+    if (FineTuningDefaults.whyHeadIsTrained(stated).isPresent()) {
       return trained;
     }
     StatedJob.Resolved solved =
@@ -72,15 +61,12 @@ final class FineTuningResolver {
     if (stated.asksForSolvedHead() && !Exchanges.areIn(solved.job())) {
       throw new IllegalArgumentException(HeadObstacles.refusal(solved.job()));
     }
-    boolean tooNew =
-        Exchanges.needSecondVersion(solved.job())
-            && !stated.asksForSolvedHead()
-            && !stated.takes(NewDefault.SOLVED_HEAD_2);
-    return Exchanges.areIn(solved.job()) && !tooNew ? solved : trained;
+
+    return Exchanges.areIn(solved.job()) ? solved : trained;
   }
 
   private StatedJob.Resolved resolve(IntSupplier sites, boolean solvesHead) {
-    StatedMarks.mark(job, key -> true);
+    JobKeys.keepStatedWeight(job);
     job.withObjectProperty("model").remove(List.of("from", "revision", "chat-format", "head"));
     JobKeys.unset(job, SHARED_NOISE);
     if (ScheduleKeys.movePasses(job)) {
@@ -88,10 +74,7 @@ final class FineTuningResolver {
     }
     replaceTokensByIds();
     fillFromContinued();
-    TransformerConfig start =
-        stated.startsFromWeights() && stated.takes(NewDefault.SETTINGS_OF_INITIAL_WEIGHTS)
-            ? stated.start()
-            : null;
+    TransformerConfig start = stated.startsFromWeights() ? stated.start() : null;
     HeadRules.Pooling pooling = asked.pooling();
     if (start != null) {
       fillFrom(start);
@@ -133,9 +116,7 @@ final class FineTuningResolver {
       reasons.put("local.head", "default for a head that is trained already");
     }
     JobSpec whole = JobKeys.job(job, stated.source());
-    if (stated.takes(NewDefault.TRAINED_TOKENS)) {
-      checkpoint.warnOfFrozenTokens((TransformerConfig) whole.modelConfig());
-    }
+    checkpoint.warnOfFrozenTokens((TransformerConfig) whole.modelConfig());
     return new StatedJob.Resolved(
         stated, start == null ? whole : stated.withNewHeadIfItHadOne(whole, start.base()), reasons);
   }

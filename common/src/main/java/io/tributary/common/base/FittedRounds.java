@@ -38,7 +38,6 @@ public final class FittedRounds {
    */
   public static boolean applies(StatedJob stated, JobSpec job) {
     return stated.states("model.from")
-        && stated.takes(FineTuningDefaults.NewDefault.ROUNDS_BY_SIZE)
         && Stream.of(
                 "rounds",
                 "local.steps",
@@ -58,8 +57,7 @@ public final class FittedRounds {
     if (job.schedule() != null) {
       return job.rounds() > BalancedRounds.ROUNDS && !job.evaluates(1);
     }
-    return TunedDefaults.spreadsPasses(job)
-        && (job.local().steps() == 1 || (ProseRule.appliesTo(job) && passes(job) == 1));
+    return TunedDefaults.spreadsPasses(job) && job.local().steps() == 1;
   }
 
   /** Returns how often a site reads its examples; 0 if that depends on their number. */

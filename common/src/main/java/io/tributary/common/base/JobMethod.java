@@ -12,18 +12,15 @@ import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.head.LastLayer;
 import io.tributary.common.history.PlanNote;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.internal.JobClasses;
 import io.tributary.common.job.internal.keys.HeadObstacles;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.job.internal.keys.TableDefaults;
-import io.tributary.common.model.Label;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
 
 /** Tells a user which method a job takes, why it is a weaker one, and which keys do nothing. */
 @NullMarked
@@ -51,27 +48,6 @@ public final class JobMethod {
       return Exchanges.continueHead(job) ? Kind.CONTINUED_HEAD : Kind.SOLVED_HEAD;
     }
     return job.rounds() == 0 ? Kind.EVALUATION : job.protectsRecords() ? Kind.DP_SGD : Kind.TRAINED;
-  }
-
-  /** Returns what a job gives up by taking a fallback; null if its method stays. */
-  public static PlanNote.@Nullable Cost cost(JobSpec wanted, JobSpec taken) {
-    if (Exchanges.continueHead(wanted)
-        && !Exchanges.continueHead(taken)
-        && !new JobClasses(wanted).names().isEmpty()) {
-      return PlanNote.Cost.CLASSES;
-    }
-    boolean same =
-        kind(wanted) == kind(taken)
-            && hasLogLink(wanted) == hasLogLink(taken)
-            && Exchanges.noisyVersion(wanted) == Exchanges.noisyVersion(taken)
-            && Exchanges.shareNoise(wanted) == Exchanges.shareNoise(taken)
-            && JointSteps.areIn(wanted) == JointSteps.areIn(taken)
-            && BalancedRounds.areIn(wanted) == BalancedRounds.areIn(taken);
-    return same ? null : wanted.protectsRecords() ? PlanNote.Cost.EPSILON : PlanNote.Cost.ACCURACY;
-  }
-
-  private static boolean hasLogLink(JobSpec job) {
-    return job.data().label() != null && job.data().label().link() == Label.Link.LOG;
   }
 
   /** Names the method of a job that fine-tunes a pretrained model, or solves that of a table. */
@@ -118,7 +94,7 @@ public final class JobMethod {
     String schedule =
         hasHead(job) || job.protectsRecords()
             ? ""
-            : BalancedRounds.areIn(job)
+            : BalancedRounds.wereIn(job)
                 ? " in balanced rounds, in which small sites count too"
                 : " in plain rounds"
                     + (job.aggregator() instanceof WeightedMean
@@ -127,7 +103,7 @@ public final class JobMethod {
     return Optional.of(tuning + head + schedule + (job.protectsRecords() ? ", under DP-SGD" : ""));
   }
 
-  /** A job without them may be older than solved tables, and needs no warning. */
+  /** Only a drafted table has them, and so was meant to be solved. */
   private static boolean hasKnots(JobSpec job) {
     return job.data().features() != null
         && job.data().features().stream().anyMatch(feature -> feature.knots() != null);
@@ -165,10 +141,7 @@ public final class JobMethod {
     if (plan.stream().anyMatch(PlanNote::weakensMethod)) {
       lines.clear();
     }
-    if (stated.keys().at("/privacy/shared-noise").asBoolean() && !Exchanges.shareNoise(job)) {
-      lines.add(
-          "privacy.shared-noise has no effect, because of an older release or a site's policy. Each site adds its whole noise, which costs accuracy.");
-    } else if (!Exchanges.shareNoiseSafely(job)) {
+    if (!Exchanges.shareNoiseSafely(job)) {
       new JobNoise(job).trust().ifPresent(lines::add);
     }
     TransformerConfig start = stated.start();
@@ -218,8 +191,7 @@ public final class JobMethod {
   private static Optional<String> whyNoSchedule(StatedJob stated, JobSpec job) {
     if (!stated.states("model.from")
         || job.rounds() == 0
-        || BalancedRounds.areIn(job)
-        || !stated.takes(FineTuningDefaults.NewDefault.NAMED_SCHEDULE)
+        || BalancedRounds.wereIn(job)
         || !ScheduleKeys.suit(
             stated, job.model().head(), job.model().tuning().kind() == TuningRules.Kind.LORA)) {
       return Optional.empty();
@@ -233,11 +205,7 @@ public final class JobMethod {
   }
 
   private static String whyTrained(StatedJob stated, JobSpec job) {
-    Optional<String> pinned =
-        stated
-            .pinned()
-            .filter(any -> !stated.takes(FineTuningDefaults.NewDefault.SOLVED_HEAD_2))
-            .map(version -> "the job states defaults: " + version);
+
     // The defaults that go with a trained head are not its cause.
     JobSpec chosen = job;
     if (!Custom.isIn(job.aggregation(), job.server())) {
@@ -253,8 +221,7 @@ public final class JobMethod {
     } else if (job.data().features() != null && !stated.asksForSolvedHead()) {
       return obstacle
           .or(() -> TableDefaults.whyTrained(stated.keys()))
-          .or(() -> pinned)
-          .orElse("a site that the job needs is older, or gives no exact sums");
+          .orElse("the job began so, or a site that it needs gives no exact sums");
     } else if (!stated.states("model.from")) {
       return obstacle.orElse(
           job.protectsRecords()
@@ -263,9 +230,7 @@ public final class JobMethod {
     }
     return obstacle
         .or(() -> FineTuningDefaults.whyHeadIsTrained(stated))
-        .or(() -> pinned)
-        .orElse(
-            "the job takes the defaults of an earlier release, for an older site, a site's policy or a run that began with them");
+        .orElse("the job began so");
   }
 
   /** Where it applies, the keys that match a pattern change nothing. */

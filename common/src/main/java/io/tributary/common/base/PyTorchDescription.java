@@ -18,9 +18,8 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes a native family for the PyTorch engine. The sites, begun jobs and weights of releases
- * up to f0be87fc know ModernBERT and CamemBERT only so, and those up to e80562da Gemma 3, Mistral,
- * SmolLM3 and Granite.
+ * Describes a native family for the PyTorch engine. A job needs that to go on from weights that
+ * were trained there, or to tune biases that the built-in engine lacks.
  */
 @NullMarked
 public final class PyTorchDescription {
@@ -34,7 +33,7 @@ public final class PyTorchDescription {
   }
 
   /** Whether it is one of the two encoders, as the built-in engine describes them. */
-  public static boolean isNativeEncoder(@Nullable BaseModel base) {
+  private static boolean isNativeEncoder(@Nullable BaseModel base) {
     return base != null
         && base.variant() != null
         && (base.variant().camembert() != null || base.variant().modernBert() != null);
@@ -45,21 +44,13 @@ public final class PyTorchDescription {
     return base != null && base.variant() != null && base.variant().decoder() != null;
   }
 
-  /** Whether it is a dense Granite 4, which release 0.4.0 still gave to PyTorch. */
+  /** Whether it is a dense Granite 4. */
   public static boolean isGranite4(@Nullable BaseModel base) {
     return base != null && base.variant() != null && isGranite4(base.variant());
   }
 
   public static boolean isGranite4(BaseVariant variant) {
     return variant.decoder() != null && variant.decoder().type().equals("granitemoehybrid");
-  }
-
-  /** Whether it is a ModernBERT that release 0.3.0 still gave to PyTorch. */
-  public static boolean needsSecondVersion(@Nullable BaseModel base) {
-    return base != null
-        && base.variant() != null
-        && base.variant().modernBert() != null
-        && base.variant().modernBert().siluHead() != null;
   }
 
   /** Returns any other checkpoint as it is. */
@@ -100,7 +91,8 @@ public final class PyTorchDescription {
                 base.classifier() && !language,
                 null,
                 base.chatFormat(),
-                architecture))
+                architecture,
+                null))
         .build();
   }
 

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.ServerRules;
-import io.tributary.common.base.FineTuningDefaults.NewDefault;
 import io.tributary.common.config.Checks;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.model.HeadRules;
@@ -52,9 +51,7 @@ final class ScheduleKeys {
     return head.kind() == HeadRules.Kind.CAUSAL_LM
         && !stated.states("schedule")
         && !stated.isPrivate()
-        && lora
-        && stated.takes(NewDefault.BALANCED_ROUNDS)
-        && stated.takes(NewDefault.PASS_OVER_ALL_ROUNDS);
+        && lora;
   }
 
   /**

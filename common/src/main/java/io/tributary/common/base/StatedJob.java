@@ -1,9 +1,7 @@
 package io.tributary.common.base;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.algorithm.LocalTraining.Head;
-import io.tributary.common.base.FineTuningDefaults.NewDefault;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
@@ -11,18 +9,15 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.YamlTree;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.head.ClassMatch;
-import io.tributary.common.head.NoisyVersion;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.internal.keys.DefaultsVersion;
+import io.tributary.common.job.StoredJobs;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.job.internal.keys.TableDefaults;
 import io.tributary.common.model.BaseModel;
-import io.tributary.common.model.KebabCase;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.TransformerConfig;
-import io.tributary.common.older.marks.StatedMarks;
+import io.tributary.common.time.Timeout;
 import java.nio.charset.StandardCharsets;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -43,7 +38,6 @@ import org.jspecify.annotations.Nullable;
  * @param pretrained what {@code model.from} names, once that was read
  * @param start the model of {@code model.initial-weights}, if it is known
  * @param impliedHead the default that {@code --from-head} or a simulation's functions call for
- * @param defaults the names of the {@link NewDefault}s that it takes, so that it resumes with these
  */
 @NullMarked
 public record StatedJob(
@@ -51,11 +45,8 @@ public record StatedJob(
     String source,
     @Nullable Pretrained pretrained,
     @Nullable TransformerConfig start,
-    @Nullable Head impliedHead,
-    List<String> defaults) {
-  private static final int FORMAT = 1;
-  private static final List<String> ALL =
-      Stream.of(NewDefault.values()).map(KebabCase::of).toList();
+    @Nullable Head impliedHead) {
+  private static final int FORMAT = 2;
 
   /** A whole job, and the reason of each key or group that a rule has filled. */
   public record Resolved(StatedJob stated, JobSpec job, Map<String, String> reasons) {}
@@ -65,27 +56,18 @@ public record StatedJob(
       ObjectNode keys,
       @Nullable Pretrained pretrained,
       @Nullable TransformerConfig start,
-      @Nullable Head impliedHead,
-      List<String> defaults) {
+      @Nullable Head impliedHead) {
     Stored {
       Checks.required("keys", keys);
-      Checks.required("defaults", defaults);
+
       if (keys.path("model").has("from")) {
         Checks.required("pretrained", pretrained);
       }
     }
   }
 
-  public StatedJob {
-    try {
-      var unusedChecked = DefaultsVersion.in(keys);
-    } catch (IllegalArgumentException e) {
-      throw UserErrorException.usage(source + ": " + e.getMessage(), e);
-    }
-  }
-
   public static StatedJob of(ObjectNode keys, String source) {
-    return new StatedJob(keys, source, null, null, null, ALL);
+    return new StatedJob(keys, source, null, null, null);
   }
 
   /** Stands in where the stated keys are not known. It states every key. */
@@ -102,12 +84,7 @@ public record StatedJob(
             : ConfigReader.readYamlText(yaml, JobSpec.class, source);
     StatedJob stated = of((ObjectNode) YamlTree.read(yaml, source, JobSpec.class), source);
     // A tree loses the spelling of a bare name such as 007 where a group of keys may stand too.
-    if (asText == null || stated.gives(asText)) {
-      return stated;
-    }
-    StatedJob copy = copyOf(asText);
-    stated.pinned().ifPresent(version -> copy.keys.put(DefaultsVersion.KEY, version.toString()));
-    return copy;
+    return asText == null || stated.gives(asText) ? stated : copyOf(asText);
   }
 
   boolean gives(JobSpec job) {
@@ -132,13 +109,11 @@ public record StatedJob(
       throw UserErrorException.usage(source + ": " + e.getMessage(), e);
     }
     ObjectNode job = keys.deepCopy();
-    StatedMarks.mark(job, key -> !isCopy());
-    Map<String, String> reasons =
-        TableDefaults.fillIn(
-            job,
-            takes(NewDefault.SOLVED_TABLE) && impliedHead != Head.TRAINED,
-            takes(NewDefault.NOISY_HEAD_2) ? NoisyVersion.SECOND : NoisyVersion.FIRST,
-            sites);
+    if (!isCopy()) {
+      JobKeys.keepStatedWeight(job);
+    }
+    Map<String, String> reasons = TableDefaults.fillIn(job, impliedHead != Head.TRAINED, sites);
+
     return new Resolved(this, JobKeys.job(job, source), reasons);
   }
 
@@ -158,7 +133,7 @@ public record StatedJob(
     return JobKeys.has(keys, key);
   }
 
-  /** Initial weights may be of an earlier release, so no newer default may change their tensors. */
+  /** Whether it has initial weights. No default may then change their tensors. */
   public boolean startsFromWeights() {
     return states("model.initial-weights") || continuedWeights() != null;
   }
@@ -171,8 +146,7 @@ public record StatedJob(
   /** Whether a solved head stays close to that of the initial weights. */
   boolean continuesHead() {
     return keys.at("/local/head").asText().equals(Head.CONTINUED.toString())
-        || (takes(NewDefault.CONTINUED_HEAD)
-            && startsFromWeights()
+        || (startsFromWeights()
             && start != null
             && pretrained != null
             && start.head().kind() == pretrained.model().head().kind());
@@ -195,30 +169,6 @@ public record StatedJob(
             && (job.server().equals(FineTuningDefaults.SERVER) || BalancedRounds.areIn(job)));
   }
 
-  /** Whether a key that the job leaves open gets this default. */
-  public boolean takes(NewDefault wanted) {
-    return defaults.contains(KebabCase.of(wanted)) && !wanted.since().isAfterThatOf(keys);
-  }
-
-  public Optional<DefaultsVersion> pinned() {
-    return DefaultsVersion.in(keys);
-  }
-
-  /** Returns the value of the key {@code defaults} that keeps this job as it is, if one does. */
-  public Optional<DefaultsVersion> defaultsVersion() {
-    return pinned()
-        .or(
-            () ->
-                Stream.of(DefaultsVersion.values())
-                    .filter(version -> !isCopy() && takesThoseOf(version))
-                    .max(Comparator.naturalOrder()));
-  }
-
-  private boolean takesThoseOf(DefaultsVersion version) {
-    return Stream.of(NewDefault.values())
-        .allMatch(each -> takes(each) == (each.since().compareTo(version) <= 0));
-  }
-
   /** Returns the {@link Submission#openKeys}. A list of sites states the cohort too. */
   public Set<String> openKeys() {
     return Stream.of(Submission.COHORT, Submission.QUORUM)
@@ -230,29 +180,27 @@ public record StatedJob(
         .collect(Collectors.toSet());
   }
 
+  /** Returns the keys under {@code round} whose time is stated, and looks like a default. */
+  public List<String> statedTimes() {
+    return Stream.of(Timeout.values())
+        .filter(any -> !isCopy())
+        .filter(time -> time.isDefault(keys.path("round").path(time.key()).asLong(), true))
+        .map(Timeout::key)
+        .toList();
+  }
+
   public StatedJob on(Pretrained checkpoint) {
-    return new StatedJob(keys, source, checkpoint, start, impliedHead, defaults);
+    return new StatedJob(keys, source, checkpoint, start, impliedHead);
   }
 
   public StatedJob implying(Head head) {
-    return new StatedJob(keys, source, pretrained, start, head, defaults);
-  }
-
-  /** Returns it with only those of its defaults that pass a test. */
-  public StatedJob taking(Predicate<NewDefault> wanted) {
-    return new StatedJob(
-        keys,
-        source,
-        pretrained,
-        start,
-        impliedHead,
-        Stream.of(NewDefault.values()).filter(wanted.and(this::takes)).map(KebabCase::of).toList());
+    return new StatedJob(keys, source, pretrained, start, head);
   }
 
   /** Returns it with the model of its initial weights, if that has the same checkpoint. */
   public StatedJob startingFrom(ModelConfig weights) {
     return weights instanceof TransformerConfig model && hasCheckpoint(model.base())
-        ? new StatedJob(keys, source, pretrained, model, impliedHead, defaults)
+        ? new StatedJob(keys, source, pretrained, model, impliedHead)
         : this;
   }
 
@@ -276,7 +224,6 @@ public record StatedJob(
     Pretrained known =
         unresolved()
             .flatMap(own -> other.checkpointFor(own, states("model.initial-weights")))
-            .filter(read -> read.weights() == null || takes(NewDefault.CONTINUED_HEAD))
             .orElse(null);
     boolean sameStart =
         (startsFromWeights() || (known != null && known.weights() != null))
@@ -286,8 +233,7 @@ public record StatedJob(
         source,
         known,
         sameStart ? other.start : null,
-        sameStart && readsTheDataOf(other) ? other.impliedHead : null,
-        defaults);
+        sameStart && readsTheDataOf(other) ? other.impliedHead : null);
   }
 
   /** A new head can get other classes without reading the checkpoint again. */
@@ -310,8 +256,7 @@ public record StatedJob(
   /** Returns it for the case that its initial weights are the result of another job. */
   public StatedJob continuing(StatedJob before, JobSpec result) {
     StatedJob next = startingFrom(result.modelConfig());
-    // For older sites the head is solved anew, which on other data would forget what it has
-    // learned.
+    // Solving anew on other data would forget what the head has learned.
     return Exchanges.areIn(result) && readsTheDataOf(before) ? next.implying(Head.SOLVED) : next;
   }
 
@@ -320,8 +265,8 @@ public record StatedJob(
         .allMatch(key -> keys.path(key).equals(other.keys.path(key)));
   }
 
-  /** Release e71cf6d4 replaced a trained head whose classes had another letter case. */
-  public JobSpec withNewHeadIfItHadOne(JobSpec job, BaseModel before) {
+  /** Initial weights that have a new head keep it, even where the checkpoint's own would fit. */
+  JobSpec withNewHeadIfItHadOne(JobSpec job, BaseModel before) {
     List<String> classes = unresolved().map(UnresolvedJob::classes).orElse(null);
     if (!hasCheckpoint(before)
         || before.classifier()
@@ -337,27 +282,29 @@ public record StatedJob(
 
   public String toJson() {
     return new String(
-        ConfigReader.toCanonicalJson(
-            new Stored(FORMAT, keys, pretrained, start, impliedHead, defaults)),
+        ConfigReader.toCanonicalJson(new Stored(FORMAT, keys, pretrained, start, impliedHead)),
         StandardCharsets.UTF_8);
   }
 
-  /** Reads {@link #toJson}. */
+  /** Reads {@link #toJson}, in today's format or the first. */
   public static StatedJob fromJson(String json, String source) {
-    byte[] bytes = json.getBytes(StandardCharsets.UTF_8);
-    JsonNode format = ConfigReader.readJson(bytes, JsonNode.class, source).path("format");
-    if (format.asInt() != FORMAT) {
+    ObjectNode tree =
+        ConfigReader.readJson(json.getBytes(StandardCharsets.UTF_8), ObjectNode.class, source);
+    int format = tree.path("format").asInt();
+    if (format == 1) { // it named the defaults that the job took, and the release that it pinned
+      tree.remove("defaults");
+      if (tree.get("keys") instanceof ObjectNode keys) {
+        tree.set("keys", StoredJobs.withTodaysNames(keys).without("defaults"));
+      }
+    } else if (format != FORMAT) {
       throw UserErrorException.usage(
-          "%s: the stated keys have format %s, but this version reads format %s: upgrade Tributary"
-              .formatted(source, format.asInt(), FORMAT));
+          "%s: the stated keys have format %s, but this version reads formats up to %s: upgrade Tributary"
+              .formatted(source, format, FORMAT));
     }
-    Stored stored = ConfigReader.readJson(bytes, Stored.class, source);
+    Stored stored =
+        ConfigReader.readJson(
+            tree.toString().getBytes(StandardCharsets.UTF_8), Stored.class, source);
     return new StatedJob(
-        stored.keys(),
-        source,
-        stored.pretrained(),
-        stored.start(),
-        stored.impliedHead(),
-        stored.defaults());
+        stored.keys(), source, stored.pretrained(), stored.start(), stored.impliedHead());
   }
 }

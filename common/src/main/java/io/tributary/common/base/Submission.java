@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.util.RawValue;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
@@ -15,58 +14,48 @@ import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.job.internal.keys.SiteValues;
 import io.tributary.common.model.BaseModel;
 import java.nio.charset.StandardCharsets;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.LoggerFactory;
 
 /**
- * A job, and what its file resolves to without the defaults that older sites cannot follow. Only
- * the submitter knows which keys were stated, and only the coordinator knows the sites.
+ * A job as it is submitted, with what its file has left for the planner to fit to the sites.
  *
- * @param fallbacks for ever older releases
  * @param openKeys those of {@link #COHORT} and {@link #QUORUM} that the file leaves to the
  *     coordinator
- * @param stated empty from an older release, and for a job that a program has built
+ * @param stated empty for a job that a program has built
  */
 @NullMarked
-public record Submission(
-    JobSpec job, List<JobSpec> fallbacks, Set<String> openKeys, Optional<StatedJob> stated) {
+public record Submission(JobSpec job, Set<String> openKeys, Optional<StatedJob> stated) {
   public static final String COHORT = "round.cohort";
   public static final String QUORUM = "round.quorum";
 
   private static final String OPEN_KEYS = "open-keys";
-  private static final String KEY = "fallbacks";
   private static final String STATED = "stated";
-  private static final int MAX_FALLBACKS = 16;
 
-  /** Drops the fallbacks that change nothing. */
+  /** Where a whole job has the keys that only a file with {@code model.from} can state. */
+  private static final Map<String, List<String>> MOVED =
+      Map.of(
+          "data.entities", List.of("data.classes"),
+          "data.label", List.of("model.head.mean", "model.head.deviation"),
+          "data.pairs", List.of("model.head.pairs"),
+          "data.whole-image", List.of("model.base.vision.whole-image"),
+          "data.window", List.of("model.base.vision.window"),
+          "model.chat-format", List.of("model.base.chat-format"),
+          "schedule.passes", List.of(ScheduleKeys.PASSES));
+
   public Submission {
     openKeys = Set.copyOf(openKeys);
     if (!Set.of(COHORT, QUORUM).containsAll(openKeys)
         || (!hasDefaults(job) && !openKeys.isEmpty())) {
       throw UserErrorException.usage(
           "open-keys may name only round.cohort and round.quorum, in a job with a base model or a table: leave it out");
-    }
-    fallbacks = fallbacks.stream().filter(other -> !other.equals(job)).distinct().toList();
-    for (JobSpec other : fallbacks) {
-      if ((!hasDefaults(job) && job.analysis() == null)
-          || !other.name().equals(job.name())
-          || !Objects.equals(other.study(), job.study())
-          || !Objects.equals(other.validationSites(), job.validationSites())
-          || !other.namedSites().equals(job.namedSites())
-          || Stream.of(job, Exchanges.withOwnNoise(job))
-              .noneMatch(allowed -> Objects.equals(other.privacy(), allowed.privacy()))) {
-        throw UserErrorException.usage(
-            "fallbacks are for a job with a base model or a table, and must keep its name, study, sites and privacy: leave them out");
-      }
     }
   }
 
@@ -75,24 +64,14 @@ public record Submission(
     return job.model().base() != null || job.data().features() != null;
   }
 
-  /** For a job whose stated keys are not known. */
-  public Submission(JobSpec job, List<JobSpec> fallbacks, Set<String> openKeys) {
-    this(job, fallbacks, openKeys, Optional.empty());
+  /** For a job that leaves nothing open. */
+  public static Submission of(JobSpec job) {
+    return new Submission(job, Set.of(), Optional.empty());
   }
 
-  /** For a job that states its cohort and quorum. */
-  public Submission(JobSpec job, List<JobSpec> fallbacks) {
-    this(job, fallbacks, Set.of());
-  }
-
-  /** Whether the job alone says everything. */
-  public boolean isPlain() {
-    return fallbacks.isEmpty() && openKeys.isEmpty() && stated.isEmpty();
-  }
-
-  /** Returns it as release f0be87fc reads it. */
-  public Submission withoutStatedKeys() {
-    return new Submission(job, fallbacks, openKeys);
+  /** Takes the job that these keys have resolved to. */
+  public static Submission of(StatedJob stated, JobSpec job) {
+    return new Submission(job, stated.openKeys(), Optional.of(stated));
   }
 
   /** Whether the cohort is every site that accepts the job. */
@@ -114,19 +93,17 @@ public record Submission(
       return this;
     }
     int quorum = openKeys.contains(QUORUM) ? found.quorum() : job.round().quorum();
-    return mapped(each -> withCohort(each, found.cohort(), quorum));
+    return with(withCohort(job, found.cohort(), quorum));
   }
 
-  /** Returns it with a change to its job and to each fallback. */
-  public Submission mapped(UnaryOperator<JobSpec> change) {
-    return new Submission(
-        change.apply(job), fallbacks.stream().map(change).toList(), openKeys, stated);
+  /** Returns it with a job that has been fitted to its sites. */
+  public Submission with(JobSpec fitted) {
+    return new Submission(fitted, openKeys, stated);
   }
 
   /** Whether its sites may add their common values to it. */
   public boolean takesValues() {
-    return SiteValues.mayEnter(job)
-        && stated.filter(keys -> keys.takes(FineTuningDefaults.NewDefault.SITE_VALUES)).isPresent();
+    return SiteValues.mayEnter(job) && stated.isPresent();
   }
 
   /** Whether the sites' sizes may change its rounds. */
@@ -149,32 +126,21 @@ public record Submission(
   /** Returns it with the open rounds, steps and rate that the sites' sizes have called for. */
   public Submission sizedAs(JobSpec found) {
     if (hasOpenRate() && JointSteps.areIn(found)) {
-      return mapped(each -> JointSteps.withRate(each, found.local().sampleRate()));
+      return with(JointSteps.withRate(job, found.local().sampleRate()));
     }
-    Submission sized = withRoundsOf(found);
-    return hasOpenSteps() && found.schedule() != null
-        ? sized.mapped(
-            each ->
-                each.schedule() == null
-                    ? each
-                    : BalancedRounds.withMinSteps(each, found.schedule().minSteps()))
-        : sized;
-  }
-
-  private Submission withRoundsOf(JobSpec found) {
-    if (!FittedRounds.isFitted(found)) {
-      return this; // each fallback keeps its own default
-    }
-    return mapped(
-        each ->
-            stated
-                .filter(keys -> FittedRounds.applies(keys, each))
-                .map(keys -> FittedRounds.withRounds(keys, each, found.rounds()))
-                .orElse(each));
+    JobSpec sized =
+        hasOpenRounds() && FittedRounds.isFitted(found)
+            ? FittedRounds.withRounds(stated.orElseThrow(), job, found.rounds())
+            : job;
+    return with(
+        hasOpenSteps() && found.schedule() != null
+            ? BalancedRounds.withMinSteps(sized, found.schedule().minSteps())
+            : sized);
   }
 
   /**
-   * Returns one of its jobs with these numbers, or unchanged if its other keys do not allow them.
+   * Returns a draft of its job with these numbers, or unchanged if its other keys do not allow
+   * them.
    */
   public JobSpec withCohort(JobSpec job, int cohort, int quorum) {
     boolean statesServer = stated.filter(keys -> keys.states("server")).isPresent();
@@ -191,38 +157,57 @@ public record Submission(
     }
   }
 
-  /** Returns it without the rounds of {@link ProseRule}, if the sites' texts may decide that. */
-  public Optional<Submission> forProse() {
-    List<JobSpec> others = choices().stream().filter(each -> !ProseRule.appliesTo(each)).toList();
-    return stated
-        .filter(keys -> choices().stream().anyMatch(each -> ProseRule.mayChangeRounds(keys, each)))
-        .filter(any -> others.stream().anyMatch(each -> each.schedule() == null))
-        .map(any -> new Submission(others.get(0), others, openKeys, stated));
+  /**
+   * Whether it means a job that has begun. Only the keys that either file states are compared, so
+   * other defaults change nothing.
+   */
+  public boolean goesOnWith(Submission begun) {
+    if (stated.isEmpty()) {
+      return job.equals(begun.job);
+    }
+    // As they would be stored, so that equal numbers have equal types.
+    ObjectNode file = StatedJob.fromJson(stated.get().toJson(), "the job").keys();
+    Optional<ObjectNode> firstFile =
+        begun.stated.filter(first -> !first.isCopy()).map(StatedJob::keys);
+    ObjectNode wanted = JobKeys.of(job);
+    ObjectNode stored = JobKeys.of(begun.job);
+    // The sites may have added values or rounds, so a key that both files state alike is the same.
+    Stream<String> doubtful =
+        firstFile
+            .map(first -> JobKeys.differences(first, file).stream())
+            .orElseGet(() -> JobKeys.names(file).flatMap(Submission::places));
+    return hasStartOf(begun.job)
+        && doubtful.allMatch(
+            key ->
+                JobKeys.at(wanted, key).equals(JobKeys.at(stored, key))
+                    && (firstFile.isEmpty() || JobKeys.has(stored, key)));
   }
 
-  /** The job, and then its fallbacks. */
-  public List<JobSpec> choices() {
-    return Stream.concat(Stream.of(job), fallbacks.stream()).toList();
+  private static Stream<String> places(String key) {
+    return Stream.concat(
+        Stream.of(key),
+        MOVED.entrySet().stream()
+            .filter(moved -> (key + ".").startsWith(moved.getKey() + "."))
+            .flatMap(moved -> moved.getValue().stream()));
   }
 
-  /** Returns the base models of the job and of its fallbacks, one for each file. */
-  public List<BaseModel> bases() {
-    Map<String, BaseModel> byDigest = new LinkedHashMap<>();
-    choices().stream()
-        .flatMap(each -> Stream.ofNullable(each.model().base()))
-        .forEach(base -> byDigest.putIfAbsent(base.digest(), base));
-    return List.copyOf(byDigest.values());
+  /** A name in {@code model.from} may have come to mean other weights. */
+  private boolean hasStartOf(JobSpec other) {
+    return Objects.equals(baseDigest(job), baseDigest(other))
+        && Objects.equals(job.model().initialWeights(), other.model().initialWeights());
   }
 
-  /** The job's JSON. Any fallbacks are its first key, each as a merge patch (RFC 7386). */
+  private static Optional<String> baseDigest(JobSpec job) {
+    return Optional.ofNullable(job.model().base()).map(BaseModel::digest);
+  }
+
+  /** The job's JSON, with its open and its stated keys before its own. */
   public byte[] toJson() {
-    if (isPlain()) {
+    if (openKeys.isEmpty() && stated.isEmpty()) {
       return job.toJson();
     }
     ObjectNode keys = JobKeys.of(job);
     ObjectNode all = keys.objectNode();
-    all.putArray(KEY)
-        .addAll(fallbacks.stream().map(other -> patch(keys, JobKeys.of(other))).toList());
     openKeys.stream().sorted().forEach(all.putArray(OPEN_KEYS)::add);
     stated.ifPresent(known -> all.putRawValue(STATED, new RawValue(known.toJson())));
     all.setAll(keys);
@@ -231,88 +216,32 @@ public record Submission(
       LoggerFactory.getLogger(Submission.class)
           .warn(
               "The job is too long to be sent with its stated keys, so a clone will keep its defaults.");
-      return withoutStatedKeys().toJson();
-    }
-    if (json.length > ConfigReader.MAX_CONFIG_BYTES && !fallbacks.isEmpty()) {
-      LoggerFactory.getLogger(Submission.class)
-          .warn("The job is too long to be sent with its fallback for older sites.");
-      return new Submission(job, fallbacks.subList(0, fallbacks.size() - 1), openKeys).toJson();
+      return new Submission(job, openKeys, Optional.empty()).toJson();
     }
     return json;
   }
 
   /** Reads {@link #toJson}, or the YAML of a job. */
   public static Submission read(byte[] text, String source) {
-    if (!new String(text, StandardCharsets.UTF_8).startsWith("{\"" + KEY + "\":")) {
+    if (!new String(text, StandardCharsets.UTF_8).startsWith("{\"" + OPEN_KEYS + "\":")) {
       JobSpec job = ConfigReader.readYamlText(text, JobSpec.class, source); // refuses model.from
-      return new Submission(job, List.of(), Set.of(), Optional.of(StatedJob.parse(text, source)));
+      StatedJob stated = StatedJob.parse(text, source);
+      return new Submission(
+          job, hasDefaults(job) ? stated.openKeys() : Set.of(), Optional.of(stated));
     }
     ObjectNode keys = ConfigReader.readJson(text, ObjectNode.class, source);
-    JsonNode open = Objects.requireNonNullElse(keys.remove(OPEN_KEYS), keys.arrayNode());
+    JsonNode open = keys.remove(OPEN_KEYS);
     if (!open.isArray()) {
       throw UserErrorException.usage(source + ": open-keys must be a list");
     }
     Optional<StatedJob> stated =
         Optional.ofNullable(keys.remove(STATED))
             .map(json -> StatedJob.fromJson(json.toString(), source));
-    JsonNode patches = keys.remove(KEY);
-    if (!patches.isArray()
-        || patches.size() > MAX_FALLBACKS
-        || !patches.valueStream().allMatch(JsonNode::isObject)) {
-      throw UserErrorException.usage(
-          "%s: fallbacks must be a list of at most %s groups of keys"
-              .formatted(source, MAX_FALLBACKS));
-    }
+
     JobSpec job = JobKeys.job(keys, source);
     // Keys that give another job would mislead whoever clones this one.
     stated = stated.filter(known -> known.gives(job));
     return new Submission(
-        job,
-        patches
-            .valueStream()
-            .map(patch -> JobKeys.job(patched(keys.deepCopy(), patch), source))
-            .toList(),
-        open.valueStream().map(JsonNode::asText).collect(Collectors.toSet()),
-        stated);
-  }
-
-  /** Names the keys that a fallback changes. */
-  public List<String> changedKeys(JobSpec fallback) {
-    return JobKeys.names(patch(JobKeys.of(job), JobKeys.of(fallback))).toList();
-  }
-
-  private static ObjectNode patch(ObjectNode from, ObjectNode to) {
-    ObjectNode patch = from.objectNode();
-    from.properties().stream()
-        .map(Map.Entry::getKey)
-        .filter(key -> !to.has(key))
-        .forEach(patch::putNull);
-    for (Map.Entry<String, JsonNode> key : to.properties()) {
-      JsonNode before = from.path(key.getKey());
-      if (!before.equals(key.getValue())) {
-        patch.set(
-            key.getKey(),
-            before instanceof ObjectNode one && key.getValue() instanceof ObjectNode other
-                ? patch(one, other)
-                : key.getValue());
-      }
-    }
-    return patch;
-  }
-
-  private static ObjectNode patched(ObjectNode keys, JsonNode patch) {
-    for (Map.Entry<String, JsonNode> key : patch.properties()) {
-      JsonNode value = key.getValue();
-      if (value.isNull()) {
-        keys.remove(key.getKey());
-      } else {
-        keys.set(
-            key.getKey(),
-            value.isObject() && keys.get(key.getKey()) instanceof ObjectNode group
-                ? patched(group, value)
-                : value);
-      }
-    }
-    return keys;
+        job, open.valueStream().map(JsonNode::asText).collect(Collectors.toSet()), stated);
   }
 }

@@ -8,10 +8,7 @@ import org.jspecify.annotations.NullMarked;
 /** How many steps a site takes where the defaults of fine-tuning leave that to its data. */
 @NullMarked
 public final class TunedDefaults {
-  /**
-   * This range leaves the steps to each site's data. Sites of earlier releases can read it, and
-   * take all steps.
-   */
+  /** This range leaves the steps to each site's data. */
   static final SiteSteps BY_DATA = new SiteSteps(1, LocalTraining.MAX_STEPS);
 
   private TunedDefaults() {}

@@ -3,7 +3,6 @@ package io.tributary.common.config;
 import static io.tributary.common.config.UserErrorException.failed;
 import static io.tributary.common.config.UserErrorException.usage;
 
-import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
@@ -29,21 +28,23 @@ import com.fasterxml.jackson.dataformat.yaml.YAMLFactory;
 import com.fasterxml.jackson.dataformat.yaml.YAMLGenerator;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import com.fasterxml.jackson.dataformat.yaml.YAMLParser;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.Reader;
+import java.io.StringWriter;
 import java.lang.reflect.RecordComponent;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.yaml.snakeyaml.LoaderOptions;
+import org.yaml.snakeyaml.reader.UnicodeReader;
 
 /**
  * Turns YAML files and JSON bytes into validated records, and says in one line what is wrong.
@@ -76,8 +77,7 @@ public final class ConfigReader {
               config -> config.setCoercion(CoercionInputShape.Boolean, CoercionAction.TryConvert))
           .build();
 
-  private static final ObjectMapper JSON =
-      configure(JsonMapper.builder(jsonFactory())).addModule(new FormerKeys()).build();
+  private static final ObjectMapper JSON = configure(JsonMapper.builder(jsonFactory())).build();
 
   private ConfigReader() {}
 
@@ -140,20 +140,36 @@ public final class ConfigReader {
   /** The bytes of a configuration file that is within the bound, converted to UTF-8. */
   public static byte[] bytesOf(Path file) {
     try {
-      return YamlEncoding.toUtf8(BoundedFile.read(file, MAX_CONFIG_BYTES), file);
+      return toUtf8(BoundedFile.read(file, MAX_CONFIG_BYTES), file);
     } catch (NoSuchFileException e) {
       throw usage(file + " does not exist: give the path of a YAML file", e);
     } catch (BoundedFile.FileTooLargeException e) {
       throw usage(file + " has more than the " + MAX_CONFIG_BYTES + " bytes that are read", e);
-    } catch (CharacterCodingException e) {
-      throw usage(
-          file
-              + " is a binary file, or text in an unknown or mixed encoding: give a YAML file, saved as UTF-8",
-          e);
     } catch (IOException e) {
       throw failed(
           file + " cannot be read (" + reason(e) + "): check that it is a file you may read", e);
     }
+  }
+
+  /** A file is UTF-8, or UTF-16 with a byte-order mark. */
+  private static byte[] toUtf8(byte[] bytes, Path file) throws IOException {
+    StringWriter text = new StringWriter();
+    try (Reader in = new UnicodeReader(new ByteArrayInputStream(bytes))) {
+      in.transferTo(text);
+    } catch (CharacterCodingException e) {
+      throw notUtf8(file, new String(bytes, StandardCharsets.UTF_8));
+    }
+    if (text.toString().indexOf(0) >= 0) {
+      throw notUtf8(file, text.toString());
+    }
+    return text.toString().getBytes(StandardCharsets.UTF_8);
+  }
+
+  private static UserErrorException notUtf8(Path file, String text) {
+    long sound =
+        text.lines().takeWhile(line -> line.indexOf(0) < 0 && !line.contains("\uFFFD")).count();
+    return usage(
+        "%s is not UTF-8 in line %d: give a YAML file, saved as UTF-8".formatted(file, sound + 1));
   }
 
   private static <T> T parse(ObjectMapper mapper, byte[] bytes, Class<T> type, String source) {
@@ -276,14 +292,7 @@ public final class ConfigReader {
     for (Map.Entry<String, JsonNode> entry : node.properties()) {
       String key = group + entry.getKey();
       JavaType valueType = known.get(entry.getKey());
-      Optional<String> renamed =
-          valueType == null ? keyWithAlias(type, entry.getKey()) : Optional.empty();
-      if (renamed.isPresent()) {
-        valueType = known.get(renamed.get());
-        if (mapper == YAML && !node.has(renamed.get())) {
-          OldSpelling.noteOnce("the key " + key, group + renamed.get());
-        }
-      } else if (valueType == null) {
+      if (valueType == null) {
         String kind =
             TELLTALES.keySet().stream()
                 .filter(telltale -> group.isEmpty() && node.has(telltale))
@@ -297,17 +306,6 @@ public final class ConfigReader {
       }
       refuseUnknownKeys(mapper, entry.getValue(), valueType, key, faults, advice);
     }
-  }
-
-  private static Optional<String> keyWithAlias(JavaType type, String old) {
-    return Kinds.components(type.getRawClass()).entrySet().stream()
-        .filter(
-            key -> {
-              JsonAlias alias = key.getValue().getAccessor().getAnnotation(JsonAlias.class);
-              return alias != null && List.of(alias.value()).contains(old);
-            })
-        .map(Map.Entry::getKey)
-        .findFirst();
   }
 
   private static String firstLine(String message) {

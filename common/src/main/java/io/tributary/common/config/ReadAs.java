@@ -6,7 +6,7 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-/** On a file's record whose defaults depend on the version that the file was written for. */
+/** On a file's record whose defaults depend on which keys the file states. */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.TYPE)
 public @interface ReadAs {
@@ -22,7 +22,9 @@ public @interface ReadAs {
      * @param stated the file's keys
      * @throws IllegalArgumentException if the keys contradict each other
      */
-    Object meant(Object read, JsonNode stated);
+    default Object meant(Object read, JsonNode stated) {
+      return read;
+    }
 
     /**
      * Adds the keys that follow from others, before the record is made. Returns whether it added

@@ -31,7 +31,7 @@ public final class Exchanges {
   }
 
   /**
-   * Whether it solves a head as release f0be87fc cannot: a continued one, a large one, or one
+   * Whether its solver's state needs the second format: for a continued head, a large one, or one
    * beside error feedback or a server optimizer's state.
    */
   public static boolean needSecondVersion(JobSpec job) {

@@ -29,20 +29,15 @@ public record Stage(
   /**
    * What sites are told if the least cell applies to their totals.
    *
-   * @param seed stands for the sites of the solve. A site of 0.4.0 leaves rows out by it
+   * @param seed stands for the sites of the solve.
    * @param enough for each cell that has been counted, whether it has enough persons
    */
   public record Pool(long seed, List<Boolean> enough) {
     static final Pool NONE = new Pool(0, List.of());
   }
 
-  public Stage(
-      Kind kind, int round, int exchange, List<Float> standardization, List<Float> offsets) {
-    this(kind, round, exchange, standardization, offsets, Pool.NONE);
-  }
-
   public Stage(Kind kind, int round, int exchange) {
-    this(kind, round, exchange, List.of(), List.of());
+    this(kind, round, exchange, List.of(), List.of(), Pool.NONE);
   }
 
   /** The kinds of work. */
@@ -79,7 +74,8 @@ public record Stage(
   }
 
   public Stage asking(NoisyQuery query, List<Float> centreAndScale) {
-    return new Stage(Kind.valueOf(query.name()), round, exchange, centreAndScale, offsets);
+    return new Stage(
+        Kind.valueOf(query.name()), round, exchange, centreAndScale, offsets, Pool.NONE);
   }
 
   public Stage withOffsets(List<Float> others, Standardization along) {

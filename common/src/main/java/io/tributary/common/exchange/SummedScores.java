@@ -93,6 +93,6 @@ public record SummedScores(double loss, long examples, long scored, AnswerSums a
         scored,
         scored == 0
             ? AnswerSums.NONE
-            : new AnswerSums(counts, classes == 0 ? sums : List.of(), ranks));
+            : new AnswerSums(counts, classes == 0 ? sums : List.of(), ranks, List.of()));
   }
 }

@@ -1,9 +1,6 @@
 package io.tributary.common.head;
 
-/**
- * The values of {@code local.head-version}. Older sites and stored jobs need the first, bit for
- * bit.
- */
+/** The values of {@code local.head-version}. Stored jobs need the first, bit for bit. */
 public enum NoisyVersion {
   /** Clipping is fixed, and all sums are sent as digits. */
   FIRST,

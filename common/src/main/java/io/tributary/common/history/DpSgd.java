@@ -37,14 +37,6 @@ public record DpSgd(
     @Nullable Boolean totalsOnly,
     @Nullable Boolean persons,
     @Nullable List<Double> renyiCosts) {
-  public DpSgd(
-      double epsilon,
-      double delta,
-      int plannedRounds,
-      List<String> dataSettings,
-      @Nullable Interruption interruption) {
-    this(epsilon, delta, plannedRounds, dataSettings, interruption, null, null, null, null, null);
-  }
 
   /**
    * How far a job had come when its coordinator was lost.

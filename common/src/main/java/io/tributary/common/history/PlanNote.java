@@ -43,8 +43,7 @@ public record PlanNote(
     VALUES_ADDED,
     @JsonProperty("values-lacking")
     VALUES_LACKING,
-    @JsonProperty("prose")
-    PROSE,
+
     @JsonProperty("conversations-cut")
     CONVERSATIONS_CUT,
     @JsonProperty("conversations-uncounted")
@@ -57,6 +56,13 @@ public record PlanNote(
     RARE_TOKENS,
     @JsonProperty("rows-left-out")
     ROWS_LEFT_OUT,
+    @JsonProperty("no-exact-sums")
+    NO_EXACT_SUMS,
+    @JsonProperty("fallback-for-small-sites")
+    FALLBACK_FOR_SMALL_SITES,
+    /** Only stored plans have this kind and the next four. */
+    @JsonProperty("prose")
+    PROSE,
     @JsonProperty("capped-counts")
     CAPPED_COUNTS,
     @JsonProperty("fallback-for-release")
@@ -65,8 +71,6 @@ public record PlanNote(
     FALLBACK_FOR_POLICY,
     @JsonProperty("fallback-for-approval")
     FALLBACK_FOR_APPROVAL,
-    @JsonProperty("fallback-for-small-sites")
-    FALLBACK_FOR_SMALL_SITES,
     /** Only its reason can be shown, as for a note that another release wrote. */
     @JsonEnumDefaultValue
     @JsonProperty("other")
@@ -160,10 +164,10 @@ public record PlanNote(
           case VALUES_ADDED ->
               "The job takes further common values of %s from %s.".formatted(listed(keys), who);
           case VALUES_LACKING ->
-              "The job lacks common values of %s at %s, because they do not fit into it, or a site is older or has approved the job without them. To see which, add them to its file and check it%s."
+              "The job lacks common values of %s at %s, because they do not fit into it, or a site has approved the job without them. To see which, add them to its file and check it%s."
                   .formatted(listed(keys), who, why);
           case PROSE ->
-              "The job makes a few long rounds in place of balanced ones, because the texts are prose at every site that tells. If answers must be exact, state rounds: 20.";
+              "The job makes a few long rounds in place of balanced ones, because the texts are prose at every site that tells.";
           case RARE_TOKENS ->
               "What only one record of a site has is learned in one pass, and the rest in all. To teach such facts, raise schedule.rare-token-passes.";
           case ROWS_LEFT_OUT ->
@@ -183,14 +187,16 @@ public record PlanNote(
               "The conversations have tools, so the model learns to call them. `tributary evaluate` scores its calls.";
           case THINKS ->
               "Most answers of a site have a think block, so the trained model thinks before it answers. If other answers have none, ask for those with --no-think.";
-          case FALLBACK_FOR_RELEASE ->
-              earlier
-                  + "of an older release at %s. For today's defaults, upgrade there, or name only the other sites under `sites`."
-                      .formatted(who);
+          case FALLBACK_FOR_RELEASE -> earlier + "of an older release at " + who + ".";
           case FALLBACK_FOR_POLICY ->
               earlier + "a site's policy declines newer ones, at " + who + why + ".";
           case FALLBACK_FOR_APPROVAL ->
               earlier + "a steward has approved only those, at " + who + ".";
+          case NO_EXACT_SUMS ->
+              "The job trains its model in place of solving it, because of the policy of "
+                  + who
+                  + why
+                  + ".";
           case FALLBACK_FOR_SMALL_SITES ->
               "The job trains its model in place of solving it, because it needs sites with too few rows of a class for exact sums: %s. The coordinator then sees their validation counts, even small ones.%s"
                   .formatted(who, remark);

@@ -50,14 +50,9 @@ public record AnswerSums(
     byThreshold = byThreshold == null ? List.of() : List.copyOf(byThreshold);
   }
 
-  /** Without other thresholds. */
-  public AnswerSums(List<Long> counts, List<BigDecimal> sums, List<Long> ranks) {
-    this(counts, sums, ranks, List.of());
-  }
-
   /** Without log-odds. */
   public AnswerSums(List<Long> counts, List<BigDecimal> sums) {
-    this(counts, sums, List.of());
+    this(counts, sums, List.of(), List.of());
   }
 
   /** The same with these log-odds. */
@@ -99,7 +94,8 @@ public record AnswerSums(
 
     /** All that was added. */
     public AnswerSums sums() {
-      return new AnswerSums(Arrays.stream(counts).boxed().toList(), List.of(), ranks.counts());
+      return new AnswerSums(
+          Arrays.stream(counts).boxed().toList(), List.of(), ranks.counts(), List.of());
     }
   }
 
@@ -244,7 +240,9 @@ public record AnswerSums(
     }
     if (counts.size() == 1) {
       double accuracy = counts.get(0).doubleValue() / examples;
-      return new Scores(examples, accuracy, null, null, null, null, null, null, null, null, null);
+      return new Scores(
+          examples, accuracy, null, null, null, null, null, null, null, null, null, null, null,
+          null, null, null, null, null, null, null, null, null, null, null, null);
     }
     return sums.isEmpty()
         ? ofClasses(data.classNames(), examples)
@@ -272,6 +270,10 @@ public record AnswerSums(
         varies && sums.size() == SUMS_OF_TEXTS
             ? correlation(error, mean, variance, examples)
             : null,
+        null,
+        null,
+        null,
+        null,
         null,
         null,
         null,

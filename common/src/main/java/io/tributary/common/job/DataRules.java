@@ -72,7 +72,9 @@ public record DataRules(
       features = List.of();
       label =
           Kinds.with(
-              label == null ? new Label(null, null, null, null, null) : label, "name", "label");
+              label == null ? new Label(null, null, null, null, null, null) : label,
+              "name",
+              "label");
     }
     if (columns != null) {
       columns.forEach(column -> Checks.required("an entry of data.columns", column));
@@ -126,49 +128,6 @@ public record DataRules(
       classes = List.copyOf(classes);
       requireClassNames(classes);
     }
-  }
-
-  /** Rules without a begin token. */
-  public DataRules(
-      Double heldOutShare,
-      Double maskedShare,
-      List<String> classes,
-      List<Feature> features,
-      Label label,
-      ImageSize image,
-      List<Statistics.Column> columns,
-      Boolean stratified,
-      Augmentation augment) {
-    this(
-        heldOutShare,
-        maskedShare,
-        classes,
-        features,
-        label,
-        image,
-        columns,
-        stratified,
-        augment,
-        null,
-        null);
-  }
-
-  /** Rules without augmentation. */
-  public DataRules(
-      Double heldOutShare,
-      Double maskedShare,
-      List<String> classes,
-      List<Feature> features,
-      Label label,
-      ImageSize image,
-      List<Statistics.Column> columns,
-      Boolean stratified) {
-    this(heldOutShare, maskedShare, classes, features, label, image, columns, stratified, null);
-  }
-
-  /** Rules for texts. */
-  public DataRules(Double heldOutShare, Double maskedShare, List<String> classes) {
-    this(heldOutShare, maskedShare, classes, null, null, null, null, null);
   }
 
   /** The classes of a table or of texts; null if the model answers with none. */
@@ -227,7 +186,7 @@ public record DataRules(
               .formatted(text.contextLength(), MIN_INFILLING_CONTEXT));
     }
     return objective.hidesTokens() && maskedShare == null
-        ? new DataRules(heldOutShare, DEFAULT_MASKED_SHARE, null)
+        ? DataRules.builder().heldOutShare(heldOutShare).maskedShare(DEFAULT_MASKED_SHARE).build()
         : this;
   }
 
@@ -252,22 +211,6 @@ public record DataRules(
         ("data.%s is %s but the objective %s does not use it: leave it out, or choose a model for"
                 + " %s")
             .formatted(key, value, objective, users));
-  }
-
-  /**
-   * @deprecated Kept for release b11c14c. Use a constructor.
-   */
-  @Deprecated
-  public static DataRules holdingOut(double share) {
-    return new DataRules(share, null, null);
-  }
-
-  /**
-   * @deprecated Kept for release b11c14c. Use a constructor.
-   */
-  @Deprecated
-  public static DataRules ofClasses(List<String> classes) {
-    return new DataRules(null, null, classes);
   }
 
   /** Returns a builder, whose callers need no change when this record gets another component. */

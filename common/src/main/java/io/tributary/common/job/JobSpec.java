@@ -1,7 +1,5 @@
 package io.tributary.common.job;
 
-import com.fasterxml.jackson.annotation.JsonAlias;
-import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.algorithm.Aggregator;
 import io.tributary.common.algorithm.Algorithm;
@@ -22,7 +20,6 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.ReadAs;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.job.internal.keys.DefaultsVersion;
 import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.ModelConfig;
@@ -74,13 +71,12 @@ import java.util.regex.Pattern;
  * @param schedule how a language model's steps are spread over sites and rounds; default: as {@code
  *     local} says
  */
-@ReadAs(TaskJobs.Reading.class)
-@JsonIgnoreProperties(DefaultsVersion.KEY) // it chooses the other values, and no site gets it
+@ReadAs(JobReading.class)
 public record JobSpec(
     String name,
     Long seed,
     Integer rounds,
-    @JsonAlias("task") Objective objective,
+    Objective objective,
     ModelSpec model,
     DataRules data,
     LocalTraining local,
@@ -134,253 +130,6 @@ public record JobSpec(
     public String toString() {
       return name().toLowerCase(Locale.ROOT);
     }
-  }
-
-  /** A job without a schedule. */
-  public JobSpec(
-      String name,
-      Long seed,
-      Integer rounds,
-      Objective objective,
-      ModelSpec model,
-      DataRules data,
-      LocalTraining local,
-      RoundRules round,
-      UpdateRules update,
-      AggregationRules aggregation,
-      ServerRules server,
-      Keep keep,
-      Integer stopAfter,
-      PrivacyRules privacy,
-      EvaluationRules evaluate,
-      AlgorithmRules algorithm,
-      AnalysisRules analysis,
-      String dataset,
-      List<String> sites,
-      String purpose,
-      String reference,
-      String study,
-      List<String> validationSites) {
-    this(
-        name,
-        seed,
-        rounds,
-        objective,
-        model,
-        data,
-        local,
-        round,
-        update,
-        aggregation,
-        server,
-        keep,
-        stopAfter,
-        privacy,
-        evaluate,
-        algorithm,
-        analysis,
-        dataset,
-        sites,
-        purpose,
-        reference,
-        study,
-        validationSites,
-        null);
-  }
-
-  /** A job without sites that only validate. */
-  public JobSpec(
-      String name,
-      Long seed,
-      Integer rounds,
-      Objective objective,
-      ModelSpec model,
-      DataRules data,
-      LocalTraining local,
-      RoundRules round,
-      UpdateRules update,
-      AggregationRules aggregation,
-      ServerRules server,
-      Keep keep,
-      Integer stopAfter,
-      PrivacyRules privacy,
-      EvaluationRules evaluate,
-      AlgorithmRules algorithm,
-      AnalysisRules analysis,
-      String dataset,
-      List<String> sites,
-      String purpose,
-      String reference,
-      String study) {
-    this(
-        name,
-        seed,
-        rounds,
-        objective,
-        model,
-        data,
-        local,
-        round,
-        update,
-        aggregation,
-        server,
-        keep,
-        stopAfter,
-        privacy,
-        evaluate,
-        algorithm,
-        analysis,
-        dataset,
-        sites,
-        purpose,
-        reference,
-        study,
-        null);
-  }
-
-  /** A job without a study. */
-  public JobSpec(
-      String name,
-      Long seed,
-      Integer rounds,
-      Objective objective,
-      ModelSpec model,
-      DataRules data,
-      LocalTraining local,
-      RoundRules round,
-      UpdateRules update,
-      AggregationRules aggregation,
-      ServerRules server,
-      Keep keep,
-      Integer stopAfter,
-      PrivacyRules privacy,
-      EvaluationRules evaluate,
-      AlgorithmRules algorithm,
-      AnalysisRules analysis,
-      String dataset,
-      List<String> sites,
-      String purpose,
-      String reference) {
-    this(
-        name,
-        seed,
-        rounds,
-        objective,
-        model,
-        data,
-        local,
-        round,
-        update,
-        aggregation,
-        server,
-        keep,
-        stopAfter,
-        privacy,
-        evaluate,
-        algorithm,
-        analysis,
-        dataset,
-        sites,
-        purpose,
-        reference,
-        null);
-  }
-
-  /** A job for the default data set of all sites. */
-  public JobSpec(
-      String name,
-      Long seed,
-      Integer rounds,
-      Objective objective,
-      ModelSpec model,
-      DataRules data,
-      LocalTraining local,
-      RoundRules round,
-      UpdateRules update,
-      AggregationRules aggregation,
-      ServerRules server,
-      Keep keep,
-      Integer stopAfter,
-      PrivacyRules privacy,
-      EvaluationRules evaluate,
-      AlgorithmRules algorithm,
-      AnalysisRules analysis) {
-    this(
-        name,
-        seed,
-        rounds,
-        objective,
-        model,
-        data,
-        local,
-        round,
-        update,
-        aggregation,
-        server,
-        keep,
-        stopAfter,
-        privacy,
-        evaluate,
-        algorithm,
-        analysis,
-        null,
-        null,
-        null,
-        null);
-  }
-
-  /** A job without an analysis. */
-  public JobSpec(
-      String name,
-      Long seed,
-      Integer rounds,
-      Objective objective,
-      ModelSpec model,
-      DataRules data,
-      LocalTraining local,
-      RoundRules round,
-      UpdateRules update,
-      AggregationRules aggregation,
-      ServerRules server,
-      Keep keep,
-      Integer stopAfter,
-      PrivacyRules privacy,
-      EvaluationRules evaluate,
-      AlgorithmRules algorithm) {
-    this(
-        name,
-        seed,
-        rounds,
-        objective,
-        model,
-        data,
-        local,
-        round,
-        update,
-        aggregation,
-        server,
-        keep,
-        stopAfter,
-        privacy,
-        evaluate,
-        algorithm,
-        null);
-  }
-
-  /** Plain federated averaging. */
-  public JobSpec(
-      String name,
-      Long seed,
-      Integer rounds,
-      Objective objective,
-      ModelSpec model,
-      DataRules data,
-      LocalTraining local,
-      RoundRules round,
-      UpdateRules update) {
-    this(
-        name, seed, rounds, objective, model, data, local, round, update, null, null, null, null,
-        null, null, null);
   }
 
   /** Fills defaults and checks every value and the values together. */
@@ -645,14 +394,10 @@ public record JobSpec(
         yaml.getBytes(StandardCharsets.UTF_8), JobSpec.class, "the job");
   }
 
-  /**
-   * Reads the job that a coordinator offers or has kept. Canonical JSON states every default: a
-   * mean without bounds was submitted to a version that had none, and goes on without them.
-   */
+  /** Reads the job that a coordinator offers, or that any release has stored. */
   public static JobSpec fromJson(byte[] json) {
-    JobSpec job;
     try {
-      job = ConfigReader.readJson(json, JobSpec.class, "the offered job");
+      return StoredJobs.read(json, "the offered job");
     } catch (UserErrorException e) {
       throw e.getMessage().contains("unknown key ")
           ? new UserErrorException(
@@ -662,9 +407,6 @@ public record JobSpec(
               e)
           : e;
     }
-    return new String(json, StandardCharsets.UTF_8).contains("\"max-share\":")
-        ? job
-        : job.withAggregation(job.aggregation().unbounded());
   }
 
   /** Canonical JSON: equal jobs give equal bytes. */
@@ -900,90 +642,6 @@ public record JobSpec(
   /** Whether it asks for statistics, and trains nothing. */
   public boolean asksStatistics() {
     return objective == Objective.STATISTICS;
-  }
-
-  /**
-   * @deprecated Kept for release b11c14c. Use the canonical constructor.
-   */
-  @Deprecated
-  public JobSpec(
-      String name,
-      Long seed,
-      Integer rounds,
-      Task task,
-      ModelSpec model,
-      DataRules data,
-      io.tributary.common.job.LocalTraining local,
-      RoundRules round,
-      io.tributary.common.job.UpdateRules update) {
-    this(name, seed, rounds, task, model, data, local, round, update, null, null);
-  }
-
-  /**
-   * @deprecated Kept for release b11c14c. Use the canonical constructor.
-   */
-  @Deprecated
-  public JobSpec(
-      String name,
-      Long seed,
-      Integer rounds,
-      Task task,
-      ModelSpec model,
-      DataRules data,
-      io.tributary.common.job.LocalTraining local,
-      RoundRules round,
-      io.tributary.common.job.UpdateRules update,
-      io.tributary.common.job.AggregationRules aggregation,
-      io.tributary.common.job.ServerRules server) {
-    this(
-        name,
-        seed,
-        rounds,
-        OldRules.as(Objective.class, task),
-        model,
-        data,
-        local == null ? null : local.current(),
-        round,
-        update == null ? null : update.current(),
-        aggregation == null ? AggregationRules.UNBOUNDED : aggregation.current(),
-        server == null ? null : server.current(),
-        null,
-        null,
-        null,
-        null,
-        null);
-  }
-
-  /**
-   * @deprecated Kept for release b11c14c. Use {@link #objective()}.
-   */
-  @Deprecated
-  public Task task() {
-    return Task.nearest(objective);
-  }
-
-  /**
-   * @deprecated Kept for release b11c14c. Use the records of {@code common.algorithm}.
-   */
-  @Deprecated
-  public JobSpec withLocal(io.tributary.common.job.LocalTraining other) {
-    return withLocal(other == null ? null : other.current());
-  }
-
-  /**
-   * @deprecated Kept for release b11c14c. Use the records of {@code common.algorithm}.
-   */
-  @Deprecated
-  public JobSpec withAggregation(io.tributary.common.job.AggregationRules other) {
-    return withAggregation(other == null ? AggregationRules.UNBOUNDED : other.current());
-  }
-
-  /**
-   * @deprecated Kept for release b11c14c. Use the records of {@code common.algorithm}.
-   */
-  @Deprecated
-  public JobSpec withServer(io.tributary.common.job.ServerRules other) {
-    return withServer(other == null ? null : other.current());
   }
 
   /** Returns a builder, whose callers need no change when this record gets another component. */

@@ -75,6 +75,10 @@ final class Matches {
         entities || examples == 0 ? null : Interval.wilson(accuracy, (double) examples),
         null,
         null,
+        null,
+        null,
+        null,
+        null,
         null);
   }
 
@@ -84,7 +88,8 @@ final class Matches {
         expected,
         share(2 * right, expected + predicted),
         share(right, predicted),
-        share(right, expected));
+        share(right, expected),
+        null);
   }
 
   private static double share(long part, long whole) {

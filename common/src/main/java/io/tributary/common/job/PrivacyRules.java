@@ -46,26 +46,9 @@ public record PrivacyRules(
 
   private static final long MASKED_MAX_WEIGHT = 65_536;
 
-  /** Without a least cell for the totals. */
-  public PrivacyRules(
-      Protect protect,
-      Double epsilon,
-      Double delta,
-      Boolean masked,
-      List<String> members,
-      Boolean sharedNoise) {
-    this(protect, epsilon, delta, masked, members, sharedNoise, null);
-  }
-
-  /** Without shared noise. */
-  public PrivacyRules(
-      Protect protect, Double epsilon, Double delta, Boolean masked, List<String> members) {
-    this(protect, epsilon, delta, masked, members, null);
-  }
-
   /** Without masks. */
   public PrivacyRules(Protect protect, Double epsilon, Double delta) {
-    this(protect, epsilon, delta, null, null);
+    this(protect, epsilon, delta, null, null, null, null);
   }
 
   /** What is protected. */

@@ -187,7 +187,7 @@ public record RoundRules(
     }
 
     public Builder deadlineMillis(Long deadlineMillis) {
-      this.deadlineMillis = Timeout.DEADLINE.marked(deadlineMillis);
+      this.deadlineMillis = deadlineMillis;
       return this;
     }
 
@@ -197,12 +197,12 @@ public record RoundRules(
     }
 
     public Builder evaluationDeadlineMillis(Long evaluationDeadlineMillis) {
-      this.evaluationDeadlineMillis = Timeout.EVALUATION_DEADLINE.marked(evaluationDeadlineMillis);
+      this.evaluationDeadlineMillis = evaluationDeadlineMillis;
       return this;
     }
 
     public Builder startWaitMillis(Long startWaitMillis) {
-      this.startWaitMillis = Timeout.START_WAIT.marked(startWaitMillis);
+      this.startWaitMillis = startWaitMillis;
       return this;
     }
 
@@ -212,7 +212,7 @@ public record RoundRules(
     }
 
     public Builder stallMillis(Long stallMillis) {
-      this.stallMillis = Timeout.STALL.marked(stallMillis);
+      this.stallMillis = stallMillis;
       return this;
     }
 

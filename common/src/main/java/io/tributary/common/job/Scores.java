@@ -82,161 +82,14 @@ public record Scores(
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record OfClass(
-      String name, long support, double f1, double precision, double recall, Double auc) {
-    /** Without an AUC. */
-    public OfClass(String name, long support, double f1, double precision, double recall) {
-      this(name, support, f1, precision, recall, null);
-    }
-  }
-
-  /** Without Brier score, average precision and thresholds. */
-  public Scores(
-      long examples,
-      Double accuracy,
-      Double balancedAccuracy,
-      Double macroF1,
-      Double auc,
-      String majority,
-      Double majorityAccuracy,
-      String onlyAnswer,
-      Double rmse,
-      Double r2,
-      Double meanRmse,
-      Double pearson,
-      Double f1,
-      Double precision,
-      Double recall,
-      Long entities,
-      List<OfClass> byClass,
-      Interval accuracyInterval,
-      Interval aucInterval,
-      Double majorityP,
-      Calibration calibration,
-      Double threshold) {
-    this(
-        examples,
-        accuracy,
-        balancedAccuracy,
-        macroF1,
-        auc,
-        majority,
-        majorityAccuracy,
-        onlyAnswer,
-        rmse,
-        r2,
-        meanRmse,
-        pearson,
-        f1,
-        precision,
-        recall,
-        entities,
-        byClass,
-        accuracyInterval,
-        aucInterval,
-        majorityP,
-        calibration,
-        threshold,
-        null,
-        null,
-        null);
-  }
-
-  /** Without a fitted threshold. */
-  public Scores(
-      long examples,
-      Double accuracy,
-      Double balancedAccuracy,
-      Double macroF1,
-      Double auc,
-      String majority,
-      Double majorityAccuracy,
-      String onlyAnswer,
-      Double rmse,
-      Double r2,
-      Double meanRmse,
-      Double pearson,
-      Double f1,
-      Double precision,
-      Double recall,
-      Long entities,
-      List<OfClass> byClass,
-      Interval accuracyInterval,
-      Interval aucInterval,
-      Double majorityP,
-      Calibration calibration) {
-    this(
-        examples,
-        accuracy,
-        balancedAccuracy,
-        macroF1,
-        auc,
-        majority,
-        majorityAccuracy,
-        onlyAnswer,
-        rmse,
-        r2,
-        meanRmse,
-        pearson,
-        f1,
-        precision,
-        recall,
-        entities,
-        byClass,
-        accuracyInterval,
-        aucInterval,
-        majorityP,
-        calibration,
-        null);
-  }
-
-  /** The scores of one class, or of one number, for each example. */
-  public Scores(
-      long examples,
-      Double accuracy,
-      Double balancedAccuracy,
-      Double macroF1,
-      Double auc,
-      String majority,
-      Double majorityAccuracy,
-      String onlyAnswer,
-      Double rmse,
-      Double r2,
-      Double meanRmse) {
-    this(
-        examples,
-        accuracy,
-        balancedAccuracy,
-        macroF1,
-        auc,
-        majority,
-        majorityAccuracy,
-        onlyAnswer,
-        rmse,
-        r2,
-        meanRmse,
-        null,
-        null,
-        null,
-        null,
-        null,
-        null,
-        null,
-        null,
-        null,
-        null);
-  }
+      String name, long support, double f1, double precision, double recall, Double auc) {}
 
   /** The one score to watch: F1, RMSE or accuracy. */
   public Double headline() {
     return f1 != null ? f1 : rmse != null ? rmse : accuracy;
   }
 
-  /** The name of a job's {@link #headline}. */
-  public static String headlineName(Objective objective) {
-    return objective.scoredByF1() ? "F1" : objective == Objective.REGRESSION ? "RMSE" : "accuracy";
-  }
-
-  /** How to read the {@link #cells}. */
+  /** How to read a table of these scores. */
   public String legend() {
     if (f1 != null) {
       return "higher is better; "
@@ -249,12 +102,7 @@ public record Scores(
         : "lower RMSE and higher R^2 are better; of mean: the RMSE of always answering the mean";
   }
 
-  /** The heads of its {@link #cells}. */
-  public String heads() {
-    return f1 != null ? heads(Objective.MULTI_LABEL) : heads(rmse == null);
-  }
-
-  /** The heads of the {@link #cells} of classes, or of numbers. */
+  /** The heads of a table of scores for classes, or for numbers. */
   public static String heads(boolean classes) {
     return classes
         ? row("accuracy", "majority", "balanced", "macro-F1", "AUC")
@@ -268,19 +116,6 @@ public record Scores(
     }
     boolean classes = objective == Objective.CLASSIFICATION;
     return classes || objective == Objective.REGRESSION ? heads(classes) : "";
-  }
-
-  /** Cells of a table for people; empty for null. */
-  public static String cells(Scores of) {
-    if (of == null) {
-      return "";
-    }
-    if (of.f1 != null) {
-      return row(of.f1, of.precision, of.recall, of.macroF1, of.accuracy);
-    }
-    return of.rmse == null
-        ? row(of.accuracy, of.majorityAccuracy, of.balancedAccuracy, of.macroF1, of.auc)
-        : row(of.rmse, of.meanRmse, of.r2);
   }
 
   private static String row(Object... cells) {

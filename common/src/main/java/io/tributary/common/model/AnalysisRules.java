@@ -139,13 +139,7 @@ public record AnalysisRules(
 
     /** A column that is used as it stands. */
     public Variable(String name, List<String> values, String reference) {
-      this(name, values, reference, null, null);
-    }
-
-    /** A column without a value for unseen ones. */
-    public Variable(
-        String name, List<String> values, String reference, Boolean log, List<Double> knots) {
-      this(name, values, reference, log, knots, null);
+      this(name, values, reference, null, null, null);
     }
 
     /** Checks it as a feature. */
@@ -206,17 +200,12 @@ public record AnalysisRules(
     }
 
     private static Feature feature(String name, List<String> values, String unseen) {
-      return new Feature(
-          name,
-          null,
-          null,
-          null,
-          null,
-          values == null ? Feature.Scale.SITE : null,
-          values,
-          null,
-          null,
-          unseen);
+      return Feature.builder()
+          .name(name)
+          .scale(values == null ? Feature.Scale.SITE : null)
+          .values(values)
+          .unseen(unseen)
+          .build();
     }
 
     private Variable binary(String key) {
@@ -250,50 +239,6 @@ public record AnalysisRules(
           .mapToDouble(i -> Math.min(end, width.multiply(BigDecimal.valueOf(i)).doubleValue()))
           .toArray();
     }
-  }
-
-  /** An analysis without {@code complete}, interactions or a test of proportional hazards. */
-  public AnalysisRules(
-      Method method,
-      Variable outcome,
-      List<Variable> covariates,
-      String time,
-      Variable event,
-      String exposure,
-      String offset,
-      Boolean siteEffects,
-      Ties ties,
-      Variable group,
-      Grid grid,
-      List<Variable> columns,
-      Boolean bySite,
-      Double confidence,
-      Integer leastCell,
-      Cells cells,
-      List<String> sites,
-      TreeRules trees) {
-    this(
-        method,
-        outcome,
-        covariates,
-        time,
-        event,
-        exposure,
-        offset,
-        siteEffects,
-        ties,
-        group,
-        grid,
-        columns,
-        bySite,
-        confidence,
-        leastCell,
-        cells,
-        sites,
-        trees,
-        null,
-        null,
-        null);
   }
 
   /** Checks that all belongs to the method. */

@@ -55,37 +55,10 @@ public record BaseModel(
     Checks.range("model.base.bytes", bytes, 1, MAX_BYTES);
   }
 
-  /** A base model of texts. */
-  public BaseModel(
-      String name,
-      String revision,
-      String digest,
-      long bytes,
-      boolean pooler,
-      boolean classifier,
-      BaseVariant variant,
-      ChatFormat chatFormat,
-      Architecture architecture) {
-    this(
-        name, revision, digest, bytes, pooler, classifier, variant, chatFormat, architecture, null);
-  }
-
-  /** A base model without a chat format. */
-  public BaseModel(
-      String name,
-      String revision,
-      String digest,
-      long bytes,
-      boolean pooler,
-      boolean classifier,
-      BaseVariant variant) {
-    this(name, revision, digest, bytes, pooler, classifier, variant, null, null);
-  }
-
   /** A base model with plain blocks. */
   public BaseModel(
       String name, String revision, String digest, long bytes, boolean pooler, boolean classifier) {
-    this(name, revision, digest, bytes, pooler, classifier, null);
+    this(name, revision, digest, bytes, pooler, classifier, null, null, null, null);
   }
 
   /** Why a model of so many bytes cannot be a base model, if it cannot. */

@@ -42,11 +42,6 @@ public record BaseVariant(
       double localRotaryBase,
       boolean meanPooling,
       @JsonInclude(JsonInclude.Include.NON_NULL) Boolean siluHead) {
-    /** One whose head has GELU. */
-    public ModernBert(
-        int globalEvery, int localRadius, double localRotaryBase, boolean meanPooling) {
-      this(globalEvery, localRadius, localRotaryBase, meanPooling, null);
-    }
 
     /** Checks the sizes. */
     public ModernBert {
@@ -104,7 +99,8 @@ public record BaseVariant(
   }
 
   /** That of BERT, GPT-2 and Llama 2. */
-  public static final BaseVariant PLAIN = new BaseVariant(false, false, null, null, null, false);
+  public static final BaseVariant PLAIN =
+      new BaseVariant(false, false, null, null, null, false, null, null, null);
 
   /** Checks the sizes. */
   public BaseVariant {
@@ -115,39 +111,6 @@ public record BaseVariant(
       Checks.range(
           "model.base.variant.padding-position", paddingPosition, 0, TransformerConfig.MAX_SIZE);
     }
-  }
-
-  /** A family without a {@link Decoder}. */
-  public BaseVariant(
-      boolean inputBias,
-      boolean queryKeyNorm,
-      Integer headWidth,
-      RotaryBands rotaryBands,
-      Integer paddingPosition,
-      boolean reluPooler,
-      Boolean camembert,
-      ModernBert modernBert) {
-    this(
-        inputBias,
-        queryKeyNorm,
-        headWidth,
-        rotaryBands,
-        paddingPosition,
-        reluPooler,
-        camembert,
-        modernBert,
-        null);
-  }
-
-  /** The same, other than CamemBERT and ModernBERT. */
-  public BaseVariant(
-      boolean inputBias,
-      boolean queryKeyNorm,
-      Integer headWidth,
-      RotaryBands rotaryBands,
-      Integer paddingPosition,
-      boolean reluPooler) {
-    this(inputBias, queryKeyNorm, headWidth, rotaryBands, paddingPosition, reluPooler, null, null);
   }
 
   /** Whether a layer attends only to nearby tokens. */

@@ -137,14 +137,9 @@ public record ChatFormat(
           "the number of reserved texts in model.chat-format", reserved.size(), 0, MAX_RESERVED);
     }
 
-    /** A turn that treats both ends of a message alike. */
-    public Turn(String before, String after, Boolean trim, List<String> reserved) {
-      this(before, after, trim, reserved, null);
-    }
-
     /** A turn that takes every message as it is. */
     public static Turn of(String before, String after) {
-      return new Turn(before, after, null, null);
+      return new Turn(before, after, null, null, null);
     }
   }
 
@@ -245,46 +240,6 @@ public record ChatFormat(
       Checks.required("model.chat-format.tools.without-system", tools.withoutSystem());
     }
     order = systemInUser ? Order.ALTERNATING : order == null ? Order.ANY : order;
-  }
-
-  /** A format without {@code tools}. */
-  public ChatFormat(
-      String begin,
-      Turn system,
-      Turn user,
-      Turn assistant,
-      String end,
-      String defaultSystem,
-      Boolean systemInUser,
-      Boolean reasoning,
-      Order order,
-      Thinking thinking) {
-    this(
-        begin,
-        system,
-        user,
-        assistant,
-        end,
-        defaultSystem,
-        systemInUser,
-        reasoning,
-        order,
-        thinking,
-        null);
-  }
-
-  /** A format without {@code thinking}. */
-  public ChatFormat(
-      String begin,
-      Turn system,
-      Turn user,
-      Turn assistant,
-      String end,
-      String defaultSystem,
-      Boolean systemInUser,
-      Boolean reasoning,
-      Order order) {
-    this(begin, system, user, assistant, end, defaultSystem, systemInUser, reasoning, order, null);
   }
 
   /**

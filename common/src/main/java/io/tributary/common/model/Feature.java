@@ -164,34 +164,6 @@ public record Feature(
     }
   }
 
-  /** A feature whose effect levels off beyond its knots. */
-  public Feature(
-      String name,
-      Kind kind,
-      List<Double> range,
-      Double mean,
-      Double deviation,
-      Scale scale,
-      List<String> values,
-      String gap,
-      List<Double> knots,
-      String unseen) {
-    this(name, kind, range, mean, deviation, scale, values, gap, knots, unseen, null);
-  }
-
-  /** A feature without knots, and without a value for unseen ones. */
-  public Feature(
-      String name,
-      Kind kind,
-      List<Double> range,
-      Double mean,
-      Double deviation,
-      Scale scale,
-      List<String> values,
-      String gap) {
-    this(name, kind, range, mean, deviation, scale, values, gap, null, null);
-  }
-
   private static List<Double> checkedKnots(String of, List<Double> knots) {
     Checks.range(of + "the number of knots", knots.size(), 2, MAX_KNOTS);
     for (int i = 0; i < knots.size(); i++) {
@@ -274,7 +246,14 @@ public record Feature(
 
   /** The same with the scaling that a site has found. */
   public Feature scaledBy(double siteMean, double siteDeviation) {
-    return new Feature(name, kind, range, siteMean, siteDeviation, null, null, gap);
+    return Feature.builder()
+        .name(name)
+        .kind(kind)
+        .range(range)
+        .mean(siteMean)
+        .deviation(siteDeviation)
+        .gap(gap)
+        .build();
   }
 
   /** Returns a builder, whose callers need no change when this record gets another component. */

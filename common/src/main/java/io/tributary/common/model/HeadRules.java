@@ -145,7 +145,7 @@ public record HeadRules(
       Checks.absent(
           "the scaling of data.label", mean != null ? mean : deviation, "objective: regression");
     } else if (mean != null || deviation != null) {
-      Feature unusedChecked = new Label("label", null, null, mean, deviation).column();
+      Feature unusedChecked = new Label("label", null, null, mean, deviation, null).column();
     }
   }
 
@@ -172,55 +172,6 @@ public record HeadRules(
         : new Initializer.Values(prior.stream().map(StrictMath::log).toList());
   }
 
-  /** A head without a prefix. */
-  public HeadRules(
-      Kind kind,
-      Boolean tied,
-      Pooling pooling,
-      Integer classes,
-      Integer predictedTokens,
-      Boolean pairs,
-      Double mean,
-      Double deviation,
-      List<Double> prior,
-      Integer window) {
-    this(
-        kind, tied, pooling, classes, predictedTokens, pairs, mean, deviation, prior, window, null);
-  }
-
-  /** A head without a window. */
-  public HeadRules(
-      Kind kind,
-      Boolean tied,
-      Pooling pooling,
-      Integer classes,
-      Integer predictedTokens,
-      Boolean pairs,
-      Double mean,
-      Double deviation,
-      List<Double> prior) {
-    this(kind, tied, pooling, classes, predictedTokens, pairs, mean, deviation, prior, null);
-  }
-
-  /** A head without a prior. */
-  public HeadRules(
-      Kind kind,
-      Boolean tied,
-      Pooling pooling,
-      Integer classes,
-      Integer predictedTokens,
-      Boolean pairs,
-      Double mean,
-      Double deviation) {
-    this(kind, tied, pooling, classes, predictedTokens, pairs, mean, deviation, null);
-  }
-
-  /** A head on single texts, without a scaling. */
-  public HeadRules(
-      Kind kind, Boolean tied, Pooling pooling, Integer classes, Integer predictedTokens) {
-    this(kind, tied, pooling, classes, predictedTokens, null, null, null);
-  }
-
   /** A language model's. */
   public static HeadRules languageModel(Kind kind, boolean tied) {
     return builder().kind(kind).tied(tied).build();
@@ -228,12 +179,12 @@ public record HeadRules(
 
   /** A classifier's. */
   public static HeadRules classification(int classes, Pooling pooling) {
-    return new HeadRules(Kind.CLASSIFICATION, null, pooling, classes, null);
+    return HeadRules.builder().kind(Kind.CLASSIFICATION).pooling(pooling).classes(classes).build();
   }
 
   /** Predicts several next tokens, by the token embedding. */
   public static HeadRules predicting(int tokens) {
-    return new HeadRules(Kind.CAUSAL_LM, true, null, null, tokens);
+    return HeadRules.builder().kind(Kind.CAUSAL_LM).tied(true).predictedTokens(tokens).build();
   }
 
   /** Whether it answers with tokens. */
@@ -243,7 +194,7 @@ public record HeadRules(
 
   /** The head that transformers puts on a base model's family, with so many logits. */
   public static HeadRules ofFamily(Kind kind, int outputs) {
-    return new HeadRules(kind, null, Pooling.FAMILY, outputs, null);
+    return HeadRules.builder().kind(kind).pooling(Pooling.FAMILY).classes(outputs).build();
   }
 
   /** Whether it answers at each position, and not once for a sequence. */
@@ -299,7 +250,13 @@ public record HeadRules(
 
   /** The layer alone, as a checkpoint describes it: without what a job adds. */
   public HeadRules layer() {
-    return new HeadRules(kind, tied, pooling, classes, predictedTokens);
+    return HeadRules.builder()
+        .kind(kind)
+        .tied(tied)
+        .pooling(pooling)
+        .classes(classes)
+        .predictedTokens(predictedTokens)
+        .build();
   }
 
   /** Returns a builder, whose callers need no change when this record gets another component. */

@@ -33,12 +33,6 @@ public record Label(
     }
   }
 
-  /** A label without a link. */
-  public Label(
-      String name, List<String> classes, List<Double> range, Double mean, Double deviation) {
-    this(name, classes, range, mean, deviation, null);
-  }
-
   /** Copies the lists; {@link #column} checks them. */
   public Label {
     classes = classes == null ? null : classes.stream().map(String::valueOf).toList();

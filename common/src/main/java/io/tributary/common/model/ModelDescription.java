@@ -126,19 +126,4 @@ public record ModelDescription(
                 ? " reads tables, not texts: `tributary predict` uses it"
                 : " is an external network, which only its own program can compute: `tributary model export` writes it for that"));
   }
-
-  /**
-   * @deprecated Kept for release b11c14c. Use the canonical constructor.
-   */
-  @Deprecated
-  public ModelDescription(
-      int formatVersion,
-      String run,
-      int round,
-      String digest,
-      TransformerConfig model,
-      RecurrentConfig recurrent,
-      ExternalConfig external) {
-    this(formatVersion, run, round, digest, model, recurrent, external, null, null, null);
-  }
 }

@@ -142,11 +142,6 @@ public final class ModelDirectory {
     return seal(unsealed, values, OptionalLong.empty());
   }
 
-  /** Kept for programs compiled against release b11c14c. Not deprecated: every int selects it. */
-  public String seal(Path unsealed, int values) throws IOException {
-    return seal(unsealed, values, OptionalLong.empty());
-  }
-
   /**
    * The same, and refuses a file that has changed since it was written. Its digest would hide that.
    *
@@ -362,23 +357,5 @@ public final class ModelDirectory {
       }
       return Sha256.hex(sha256);
     }
-  }
-
-  /**
-   * @deprecated Kept for release b11c14c. Use {@link #seal(Path,long)}.
-   */
-  @Deprecated
-  public String sealState(Path unsealed, long values) throws IOException {
-    String digest = scan(unsealed, values, null, OptionalLong.empty());
-    DurableFiles.publish(unsealed, stateFile(digest));
-    return digest;
-  }
-
-  /**
-   * @deprecated Kept for release b11c14c. Take the SHA-256 of the file.
-   */
-  @Deprecated
-  public static String digest(Path weights, int parameterCount) throws IOException {
-    return scan(weights, parameterCount, null, OptionalLong.empty());
   }
 }

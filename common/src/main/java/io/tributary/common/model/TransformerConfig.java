@@ -81,42 +81,7 @@ public record TransformerConfig(
         null,
         null,
         null,
-        null);
-  }
-
-  /** A transformer without a base model. */
-  public TransformerConfig(
-      int vocabularySize,
-      int width,
-      int layers,
-      int heads,
-      int feedForwardWidth,
-      int contextLength,
-      Stack stack,
-      PositionRules position,
-      AttentionRules attention,
-      NormRules norm,
-      FeedForwardRules feedForward,
-      HeadRules head,
-      Boolean biases,
-      TuningRules tuning,
-      String tokenizer) {
-    this(
-        vocabularySize,
-        width,
-        layers,
-        heads,
-        feedForwardWidth,
-        contextLength,
-        stack,
-        position,
-        attention,
-        norm,
-        feedForward,
-        head,
-        biases,
-        tuning,
-        tokenizer,
+        null,
         null);
   }
 

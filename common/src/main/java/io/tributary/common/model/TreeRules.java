@@ -30,56 +30,6 @@ public record TreeRules(
   /** Of a job that states none. */
   public static final TreeRules DEFAULT = builder().build();
 
-  /** Without a bound on predictions. */
-  public TreeRules(
-      Integer count,
-      Integer maxDepth,
-      Double learningRate,
-      Double lambda,
-      Double gamma,
-      Double minChildWeight,
-      Integer maxBins,
-      Double validation,
-      String validationColumn,
-      Boolean tune) {
-    this(
-        count,
-        maxDepth,
-        learningRate,
-        lambda,
-        gamma,
-        minChildWeight,
-        maxBins,
-        validation,
-        validationColumn,
-        tune,
-        null);
-  }
-
-  /** Trees whose depth and iterations are as stated. */
-  public TreeRules(
-      Integer count,
-      Integer maxDepth,
-      Double learningRate,
-      Double lambda,
-      Double gamma,
-      Double minChildWeight,
-      Integer maxBins,
-      Double validation,
-      String validationColumn) {
-    this(
-        count,
-        maxDepth,
-        learningRate,
-        lambda,
-        gamma,
-        minChildWeight,
-        maxBins,
-        validation,
-        validationColumn,
-        null);
-  }
-
   /** Fills defaults and checks the bounds. */
   public TreeRules {
     tune = Boolean.TRUE.equals(tune) ? tune : null;

@@ -123,39 +123,10 @@ public record TuningRules(
     }
   }
 
-  /** Rules that train no single tokens. */
-  public TuningRules(
-      Kind kind,
-      Integer rank,
-      Double alpha,
-      List<String> targets,
-      Boolean freezeEmbeddings,
-      Boolean freezeA,
-      Quantization quantization) {
-    this(kind, rank, alpha, targets, freezeEmbeddings, freezeA, quantization, null);
-  }
-
-  /** Rules that leave a base model as it is stored. */
-  public TuningRules(
-      Kind kind,
-      Integer rank,
-      Double alpha,
-      List<String> targets,
-      Boolean freezeEmbeddings,
-      Boolean freezeA) {
-    this(kind, rank, alpha, targets, freezeEmbeddings, freezeA, null);
-  }
-
   /** Whether a model's job asks for a quantized base, which only the PyTorch engine computes. */
   public static boolean quantizesBase(ModelConfig model) {
     return model instanceof TransformerConfig transformer
         && transformer.tuning().quantization() != null;
-  }
-
-  /** Rules that train both matrices of an adapter. */
-  public TuningRules(
-      Kind kind, Integer rank, Double alpha, List<String> targets, Boolean freezeEmbeddings) {
-    this(kind, rank, alpha, targets, freezeEmbeddings, null);
   }
 
   /** Whether the first matrix of each adapter stays as it starts. */
@@ -171,7 +142,12 @@ public record TuningRules(
 
   /** Adapters on these layers. */
   public static TuningRules lora(int rank, double alpha, String... targets) {
-    return new TuningRules(Kind.LORA, rank, alpha, List.of(targets), null);
+    return TuningRules.builder()
+        .kind(Kind.LORA)
+        .rank(rank)
+        .alpha(alpha)
+        .targets(List.of(targets))
+        .build();
   }
 
   /** This kind; not lora. */

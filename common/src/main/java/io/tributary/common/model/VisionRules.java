@@ -78,7 +78,7 @@ public record VisionRules(
     } else {
       Checks.absent(KEY + "shortest-edge", shortestEdge, "models without " + KEY + "resize");
     }
-    // Stated only where it changes something, so that older sites can take all other jobs.
+    // Stated only where it changes something, so that all other jobs keep their digests.
     wholeImage = (Boolean.TRUE.equals(wholeImage) && !size.equals(resize)) ? true : null;
     mean = ofEachChannel("mean", mean, size.channels(), -1e6);
     deviation = ofEachChannel("deviation", deviation, size.channels(), 1e-6);
@@ -89,20 +89,6 @@ public record VisionRules(
       Checks.required(KEY + "patch-size", patchSize);
       Checks.range(KEY + "position-grid", positionGrid, 1, MAX_GRID);
     }
-  }
-
-  /** The rules of a checkpoint, which no job has changed. */
-  public VisionRules(
-      ImageSize size,
-      @Nullable ImageSize resize,
-      @Nullable Integer shortestEdge,
-      Resample resample,
-      List<Double> mean,
-      List<Double> deviation,
-      @Nullable Integer patchSize,
-      @Nullable Integer positionGrid) {
-    this(
-        size, resize, shortestEdge, resample, mean, deviation, patchSize, positionGrid, null, null);
   }
 
   private static List<Double> ofEachChannel(

@@ -8,8 +8,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.internal.JobStudy;
-import io.tributary.common.older.StatedTimes;
-import io.tributary.common.older.marks.StatedMarks;
+import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.program.Trait;
 import io.tributary.common.store.Sha256;
 import java.util.ArrayList;
@@ -35,14 +34,12 @@ public final class FileDigests {
   }
 
   public static byte[] bytes(JobSpec job) {
-    return JobStudy.without(StatedTimes.unmarked(job)).toJson();
+    return JobStudy.without(job).toJson();
   }
 
   /** Returns each digest by which a pin or an approval can name a job. */
   public static List<String> naming(JobSpec job) {
-    return Stream.concat(
-            Stream.of(Sha256.hex(JobStudy.without(job).toJson()), of(job)), covering(job).stream())
-        .toList();
+    return Stream.concat(Stream.of(of(job)), covering(job).stream()).toList();
   }
 
   /** Returns the digest of the job's {@code model} block, which {@code policy.models} may pin. */
@@ -85,9 +82,11 @@ public final class FileDigests {
   private static Stream<JobSpec> withEachWeight(JobSpec job) {
     List<JobSpec> all = new ArrayList<>(List.of(job));
     if (job.masksUpdates() && job.model().base() != null) {
-      for (long weight = job.update().maxWeight(); weight < StatedMarks.WEIGHT; weight *= 2) {
+      for (long weight = job.update().maxWeight();
+          weight < JobKeys.MAX_MASKED_WEIGHT;
+          weight *= 2) {
         UpdateRules higher =
-            Kinds.with(job.update(), "max-weight", Math.min(2 * weight, StatedMarks.WEIGHT));
+            Kinds.with(job.update(), "max-weight", Math.min(2 * weight, JobKeys.MAX_MASKED_WEIGHT));
         valid(() -> job.withUpdate(higher)).ifPresent(all::add);
       }
     }

@@ -9,8 +9,6 @@ import org.jspecify.annotations.Nullable;
 
 /** A site's {@code policy.max-rounds} and {@code policy.max-bytes}, each null without a limit. */
 public record UpdateLimits(@Nullable Integer maxRounds, @Nullable Long maxBytes) {
-  /** Begins the reason of a site that leaves a job for its hours, in every release. */
-  public static final String HOURS_USED_UP = "the job has used up this site's policy.max-hours";
 
   /** Why the site will not make so many updates for one job, if so. */
   public Optional<String> objection(JobSpec job, long updates) {

@@ -10,10 +10,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.SummedValues;
-import io.tributary.common.model.AnalysisRules;
-import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.ModelDirectory;
-import io.tributary.common.model.TreeRules;
 import io.tributary.common.store.FloatFile;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -103,62 +100,5 @@ public record AnalysisProgram(JobSpec job) implements RoundProgram {
     Map<String, Object> stated = Kinds.parameters(job);
     stated.keySet().removeAll(Set.of("model", "rounds"));
     return Kinds.create(JobSpec.class, stated);
-  }
-
-  public static boolean cutsAtZero(JobSpec job) {
-    return job.analysis() != null
-        && job.analysis().trees() != null
-        && job.analysis().trees().nonNegative() != null;
-  }
-
-  /** Returns a job without its newest key or format, for older sites; empty if there is none. */
-  public static Optional<JobSpec> forOlderSites(JobSpec job) {
-    if (job.analysis() != null && job.data().patientIds() != null) {
-      return Optional.of(Kinds.with(job, "data", null));
-    }
-    if (cutsAtZero(job)) {
-      return Optional.of(
-          Kinds.with(
-              job,
-              "analysis",
-              Kinds.with(
-                  job.analysis(),
-                  "trees",
-                  Kinds.with(job.analysis().trees(), "non-negative", null))));
-    }
-    if (job.analysis() != null && plan(job).has(AnalysisFormat.V4)) {
-      return AnalysisFormat.isTooLargeForV1(job.analysis())
-          ? Optional.empty()
-          : Optional.of(Kinds.with(job, "analysis", earlierTrees(job.analysis())));
-    }
-    if (job.analysis() == null || !plan(job).has(AnalysisFormat.V3)) {
-      return Optional.empty();
-    }
-    ExternalConfig older =
-        Kinds.with(job.model().external(), "program", AnalysisFormat.V2.program());
-    return Optional.of(Kinds.with(job, "model", Kinds.with(job.model(), "external", older)));
-  }
-
-  /** Nothing stops trees that are not tuned, so they grow no further than by default. */
-  private static AnalysisRules earlierTrees(AnalysisRules rules) {
-    TreeRules trees = rules.trees();
-    if (trees.tune() != null) {
-      Map<String, Object> keys = Kinds.parameters(trees);
-      keys.remove("tune");
-      keys.put("count", Math.min(trees.count(), TreeRules.DEFAULT.count()));
-      keys.put("max-depth", Math.min(trees.maxDepth(), TreeRules.DEFAULT.maxDepth()));
-      keys.put("learning-rate", Math.min(trees.learningRate(), TreeRules.DEFAULT.learningRate()));
-      trees = Kinds.create(TreeRules.class, keys);
-    }
-    // Without unseen, other sites would refuse a column that is constant at the drafter's.
-    List<AnalysisRules.Variable> varied =
-        rules.covariates().stream()
-            .filter(each -> each.unseen() == null || each.values().size() > 2)
-            .toList();
-    return Kinds.with(
-        Kinds.with(rules, "trees", trees),
-        "covariates",
-        (varied.isEmpty() ? rules.covariates() : varied)
-            .stream().map(each -> Kinds.with(each, "unseen", null)).toList());
   }
 }

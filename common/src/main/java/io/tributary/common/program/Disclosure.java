@@ -42,6 +42,7 @@ public enum Disclosure {
       "Before a new model of a table without differential privacy, a site that gives statistics names the categories and classes that the job lacks, if at least 10 and policy.least-cell of its persons have them. They go into the job and its model."),
   ROUGH_SIZE(
       "Before fine-tuning, a site that gives statistics and has over 8,192 examples tells their number, rounded up to a power of two."),
+  /** Today's sites no longer send it, but a model's history is also derived for stored jobs. */
   PROSE(
       "Before a language model's job, a site that gives statistics tells whether its texts are prose."),
   RECORD_COUNT("Asked about a private job, a site tells its exact number of records."),
@@ -109,6 +110,10 @@ public enum Disclosure {
 
   /** Returns what may leave outside of a job's rounds. */
   public static List<Disclosure> outsideRounds(boolean noisy) {
+    return ofAnyRelease(noisy).stream().filter(each -> each != PROSE).toList();
+  }
+
+  private static List<Disclosure> ofAnyRelease(boolean noisy) {
     return noisy
         ? List.of(CHECK, RECORD_COUNT, LABELS, NAMES, PROGRESS, REMARKS, SEED, LIMITS)
         : List.of(
@@ -138,7 +143,7 @@ public enum Disclosure {
             Trait.POOLED_CELLS.holdsFor(job)
                 ? List.of(POOLED_COUNTS)
                 : job.analysis() == null ? ofValidation(noisy, true) : List.<Disclosure>of(),
-            outsideRounds(noisy),
+            ofAnyRelease(noisy),
             Trait.POOLED_CELLS.holdsFor(job) ? List.of(OWN_SCORES) : List.<Disclosure>of(),
             ofData(job))
         .flatMap(List::stream)

@@ -183,10 +183,6 @@ public sealed interface RoundProgram
     return releases().stream().filter(each -> each.payload().isExchange()).findFirst();
   }
 
-  default Optional<Release> release(Payload payload) {
-    return releases().stream().filter(each -> each.payload() == payload).findFirst();
-  }
-
   /** Returns the length for which chunks and disks are planned. */
   default long maxUploadBytes() {
     return releases().stream().mapToLong(Release::maxBytes).reduce(job().updateBytes(), Math::max);

@@ -156,12 +156,4 @@ public final class CounterRandom implements RandomGenerator {
     mixed = (mixed ^ (mixed >>> 27)) * 0x94D049BB133111EBL;
     return mixed ^ (mixed >>> 31);
   }
-
-  /**
-   * @deprecated Kept for release b11c14c. Use {@link #permutation(int)}.
-   */
-  @Deprecated
-  public void shuffle(int[] values) {
-    shuffle(this, values);
-  }
 }

@@ -113,10 +113,6 @@ public record LogEntry(
    */
   public record Folded(
       String pseudonym, Digest updateDigest, long weight, Optional<Counted> counted) {
-    /** An update of which the entry does not say for how much it counted. */
-    public Folded(String pseudonym, Digest updateDigest, long weight) {
-      this(pseudonym, updateDigest, weight, Optional.empty());
-    }
 
     /** Checks every part. */
     public Folded {
@@ -127,7 +123,7 @@ public record LogEntry(
 
     /** What its receipt says of it as well. */
     public Folded claimed() {
-      return new Folded(pseudonym, updateDigest, weight);
+      return new Folded(pseudonym, updateDigest, weight, Optional.empty());
     }
   }
 

@@ -29,9 +29,4 @@ public record Calibration(
     @Nullable Interval interceptInterval) {
   /** So many probabilities with this mean, and the share of them that came true. */
   public record Group(long count, double predicted, double observed) {}
-
-  /** Without slope and intercept. */
-  public Calibration(@Nullable String of, List<Group> groups) {
-    this(of, groups, null, null, null, null);
-  }
 }

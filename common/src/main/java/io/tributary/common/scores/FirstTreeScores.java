@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The scores that boosted trees store in the analyses' format 1. They are part of the result's
- * digest, and older sites refuse a state with other keys, so no key or bit of them may change.
+ * digest, so no key or bit of them may change.
  */
 public final class FirstTreeScores {
   private static final int MAX_GROUPS = 10;
@@ -70,7 +70,10 @@ public final class FirstTreeScores {
             leastCell);
       }
     }
-    return seen == 0 ? null : new Calibration(classes.size() == 2 ? classes.get(1) : null, groups);
+    return seen == 0
+        ? null
+        : new Calibration(
+            classes.size() == 2 ? classes.get(1) : null, groups, null, null, null, null);
   }
 
   /** Joins a small group with its neighbour. */

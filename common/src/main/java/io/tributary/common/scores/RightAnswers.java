@@ -25,11 +25,6 @@ public record RightAnswers(
     }
   }
 
-  /** Of answers without calls. */
-  public RightAnswers(long right, long total) {
-    this(right, total, null);
-  }
-
   /** Returns the answer accuracy, from 0 to 1. */
   public double share() {
     return (double) right / total;

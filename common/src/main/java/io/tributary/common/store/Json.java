@@ -4,7 +4,6 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tributary.common.config.ConfigReader;
-import io.tributary.common.config.FormerKeys;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 
@@ -16,7 +15,7 @@ import java.util.Map;
  */
 public final class Json {
   /** Shared by the whole process: never configure it. */
-  public static final ObjectMapper MAPPER = new ObjectMapper().registerModule(new FormerKeys());
+  public static final ObjectMapper MAPPER = new ObjectMapper();
 
   private Json() {}
 

@@ -7,9 +7,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * The times under a job's {@code round} that are firm if the job states them, and that give way to
  * a slow or absent site if it does not.
- *
- * <p>A job that travels without its stated keys has one more millisecond where a stated time equals
- * a default. The coordinator stores the job without that mark, so its digest does not change.
  */
 @NullMarked
 public enum Timeout {
@@ -47,15 +44,5 @@ public enum Timeout {
   public boolean isDefault(@Nullable Long stored, boolean fineTunes) {
     return Objects.equals(stored, usualMillis)
         || (fineTunes && Objects.equals(stored, fineTuningMillis));
-  }
-
-  /** Returns the value to store for a time that a user has stated. */
-  public @Nullable Long marked(@Nullable Long stated) {
-    return stated != null && isDefault(stated, true) ? Long.valueOf(stated + 1) : stated;
-  }
-
-  /** Returns the time that a stored value stands for. */
-  public long millis(long stored) {
-    return isDefault(stored - 1, true) ? stored - 1 : stored;
   }
 }

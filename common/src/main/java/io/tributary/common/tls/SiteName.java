@@ -3,7 +3,6 @@ package io.tributary.common.tls;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
-import java.net.URI;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -59,13 +58,5 @@ public record SiteName(String value) implements Comparable<SiteName> {
   @Override
   public String toString() {
     return value;
-  }
-
-  /**
-   * @deprecated Kept for release b11c14c. Use {@link #value()}.
-   */
-  @Deprecated
-  public URI uri() {
-    return URI.create(URI_PREFIX + value);
   }
 }

@@ -40,16 +40,9 @@ public final class AdminHttp {
    * One request.
    *
    * @param peer as TLS has proved it; null without a certificate
-   * @param bare whether it has no header but Host and Content-Length, as the commands of release
-   *     b3dad301 send it
    */
   public record Request(
-      PeerIdentity peer,
-      String address,
-      String method,
-      String path,
-      ByteString body,
-      boolean bare) {}
+      PeerIdentity peer, String address, String method, String path, ByteString body) {}
 
   /**
    * Stands behind the gate. It leaves a connection of sites, and takes one of HTTP away from the
@@ -119,8 +112,7 @@ public final class AdminHttp {
                           address,
                           request.method().name(),
                           request.uri(),
-                          ByteString.copyFrom(ByteBufUtil.getBytes(request.content())),
-                          request.headers().size() <= 2))
+                          ByteString.copyFrom(ByteBufUtil.getBytes(request.content()))))
                   : CompletableFuture.completedFuture(
                       Answer.error(400, "this is no request of HTTP/1.1")))
               .thenAcceptAsync(answer -> send(context, answer), context.executor());

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** The coordinator's part: waits for hello, checks it, says welcome. */
 record CoordinatorGreeting(
@@ -119,8 +120,10 @@ record CoordinatorGreeting(
   }
 
   private static List<String> capabilities(Hello hello) {
-    return hello.getCapabilitiesCount() == 0 && hello.getSoftware().startsWith("tributary-client/")
-        ? List.of(Caller.ONLY_TASK_JOBS)
-        : Caller.KNOWN.stream().filter(hello.getCapabilitiesList()::contains).toList();
+    return Stream.concat(
+            Caller.KNOWN.stream().filter(hello.getCapabilitiesList()::contains),
+            Stream.of(Caller.FOREIGN)
+                .filter(any -> !hello.getSoftware().startsWith("tributary-client/")))
+        .toList();
   }
 }

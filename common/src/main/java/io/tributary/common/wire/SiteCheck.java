@@ -42,19 +42,9 @@ public record SiteCheck(
     filledValues = hidden(filledValues == null ? Map.of() : filledValues);
   }
 
-  /** An answer that says nothing of unseen and filled values. */
-  public SiteCheck(
-      Long usableRows,
-      List<String> missingColumns,
-      Map<String, Long> unknownValues,
-      List<String> otherUnits,
-      String refusal) {
-    this(usableRows, missingColumns, unknownValues, otherUnits, refusal, Map.of(), Map.of());
-  }
-
   /** An answer that says nothing of columns. */
   public SiteCheck(Long usableRows, String refusal) {
-    this(usableRows, List.of(), Map.of(), List.of(), refusal);
+    this(usableRows, List.of(), Map.of(), List.of(), refusal, Map.of(), Map.of());
   }
 
   private static Map<String, Long> hidden(Map<String, Long> counts) {

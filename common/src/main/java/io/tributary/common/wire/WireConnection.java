@@ -5,7 +5,6 @@ import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.Refusal;
 import java.net.SocketAddress;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 
 /**
  * One admitted peer: what the coordinator and the client send through. Every method may be called
@@ -87,7 +86,4 @@ public interface WireConnection {
   default long chunkBytesMoved() {
     return bytesReceived() + bytesSent();
   }
-
-  /** Returns the connection's event loop, where its listener is called. */
-  Executor executor();
 }

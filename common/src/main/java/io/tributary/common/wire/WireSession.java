@@ -23,7 +23,6 @@ import java.net.SocketAddress;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -558,11 +557,6 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
   @Override
   public long chunkBytesMoved() {
     return decoder.chunkBytesArrived() + outbound.chunkBytesGone();
-  }
-
-  @Override
-  public Executor executor() {
-    return context.executor();
   }
 
   /** Returns for example {@code site aumc at 10.1.2.3:4711}: for log lines. */

@@ -1,4 +1,4 @@
-// Shows a job's plan, and asks before a fallback that has a cost.
+// Shows a job's plan, and asks before one that has a cost.
 import {chosen} from './confirm.js';
 import {el, marked, table} from './dom.js';
 

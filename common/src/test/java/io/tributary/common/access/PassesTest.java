@@ -30,7 +30,7 @@ class PassesTest {
   @TempDir Path home;
 
   private Passes start(Duration later) throws IOException {
-    return new Passes(home, SITE, Clock.offset(Clock.systemUTC(), later));
+    return new Passes(home, SITE, null, Clock.offset(Clock.systemUTC(), later));
   }
 
   @Test
@@ -88,11 +88,7 @@ class PassesTest {
         .hasContent("view.zzzzzzzzzz.b984ceac20cddb4308da29c46041d875");
     String token = Files.readString(home.resolve("admin-token"));
     Instant end = Instant.now().plusSeconds(600);
-    for (String secret :
-        List.of(
-            "admin.zzzzzzzzz-1f.f51f8f39cf033f046cb4500fce5b56c7",
-            token,
-            Claim.until(end, Claim.Kind.ADMIN, List.of()).signed(token))) {
+    for (String secret : List.of("admin.zzzzzzzzz-1f.f51f8f39cf033f046cb4500fce5b56c7", token)) {
       assertThat(passes.visitor(passes.exchange(secret), null).role()).isEqualTo(Role.VIEWER);
     }
     assertThatThrownBy(

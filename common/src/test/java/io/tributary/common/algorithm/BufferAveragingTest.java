@@ -110,7 +110,7 @@ class BufferAveragingTest {
         ones(),
         (at, length, into) -> Arrays.fill(into, -2),
         directory.resolve("out"),
-        new ServerStep(new Sgd(), 2, Optional.empty(), Optional.empty()));
+        new ServerStep(new Sgd(), 2, Optional.empty(), Optional.empty(), new FedAvg(), null));
     assertThat(result()).containsExactly(-3, -1, 1, -3);
   }
 

@@ -49,7 +49,7 @@ class CheckedMeanTest {
   void liarsGainNothingByTheirClaims(int sites, int liars, long claim, double factor) {
     for (int seed = 0; seed < 10; seed++) {
       List<FoldInput> claimed = round(seed, sites, liars, claim, factor);
-      assertThat(fold(new CheckedMean(BOUNDED, true), claimed))
+      assertThat(fold(new CheckedMean(BOUNDED, true, 0), claimed))
           .isEqualTo(fold(BOUNDED, round(seed, sites, liars, 100, factor)))
           .isNotEqualTo(fold(BOUNDED, claimed));
     }
@@ -60,7 +60,7 @@ class CheckedMeanTest {
   void honestLargeSitesKeepEveryBit(int large, double longer, boolean equalSteps) {
     for (int seed = 0; seed < 10; seed++) {
       List<FoldInput> inputs = round(seed, 10, large, 100_000, longer);
-      assertThat(fold(new CheckedMean(BOUNDED, equalSteps), inputs))
+      assertThat(fold(new CheckedMean(BOUNDED, equalSteps, 0), inputs))
           .isEqualTo(fold(BOUNDED, inputs));
     }
   }
@@ -71,7 +71,7 @@ class CheckedMeanTest {
     float[] huge = new float[VALUES];
     Arrays.fill(huge, -8);
     inputs.add(MemoryUpdates.input(100, huge));
-    assertThat(fold(new CheckedMean(BOUNDED, true), inputs)).isEqualTo(fold(BOUNDED, inputs));
+    assertThat(fold(new CheckedMean(BOUNDED, true, 0), inputs)).isEqualTo(fold(BOUNDED, inputs));
   }
 
   @ParameterizedTest
@@ -87,7 +87,7 @@ class CheckedMeanTest {
                     Arrays.stream(MemoryUpdates.values(input, VALUES)).map(x -> x * x).sum())));
     FoldCounts counts =
         UpdateTiles.countsByNorms(
-            new CheckedMean(BOUNDED, true),
+            new CheckedMean(BOUNDED, true, 0),
             MemoryUpdates.FORMAT,
             inputs,
             norms,

@@ -8,7 +8,12 @@ import org.junit.jupiter.api.Test;
 
 class LocalTrainingTest {
   private static LocalTraining training(LocalTraining.Schedule schedule, Double last) {
-    return new LocalTraining(null, 0.003, last, schedule, null, null, null, 1, null);
+    return LocalTraining.builder()
+        .learningRate(0.003)
+        .finalLearningRate(last)
+        .learningRateSchedule(schedule)
+        .epochs(1)
+        .build();
   }
 
   @Test
@@ -21,7 +26,7 @@ class LocalTrainingTest {
         .hasMessageContaining("local.batch-size is 0");
     assertThatThrownBy(() -> LocalTraining.ofSteps(1, 4, -2))
         .hasMessageContaining("local.steps is -2");
-    assertThatThrownBy(() -> new LocalTraining(null, 1.0, null, null, null, null, null, 0, null))
+    assertThatThrownBy(() -> LocalTraining.builder().learningRate(1.0).epochs(0).build())
         .hasMessageContaining("local.epochs is 0");
   }
 

@@ -40,23 +40,23 @@ class ServerOptimizersTest {
   }
 
   private static JobSpec job(ServerRules rules) {
-    return new JobSpec(
-        "optimize",
-        1L,
-        11,
-        null,
-        new ModelSpec(null, 256, 2, 1, 1, 2, 4),
-        null,
-        new LocalTraining(null, 0.1, null, null, null, null, 4, 1, null),
-        new RoundRules(2, null, null, null, null, null, null, null),
-        null,
-        null,
-        rules,
-        null,
-        null,
-        null,
-        null,
-        null);
+    return JobSpec.builder()
+        .name("optimize")
+        .seed(1L)
+        .rounds(11)
+        .model(
+            ModelSpec.builder()
+                .vocabularySize(256)
+                .width(2)
+                .layers(1)
+                .heads(1)
+                .feedForwardWidth(2)
+                .contextLength(4)
+                .build())
+        .local(LocalTraining.builder().learningRate(0.1).batchSize(4).epochs(1).build())
+        .round(new RoundRules(2, null, null, null, null, null, null, null))
+        .server(rules)
+        .build();
   }
 
   /** One value through several rounds, as the fold does it. */

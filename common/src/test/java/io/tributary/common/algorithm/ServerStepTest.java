@@ -94,7 +94,7 @@ class ServerStepTest {
         tileValues,
         file("base", 9, 0, 0, 0, 8, 8, 0, 0),
         model,
-        new ServerStep(new Summing(), 0.5, Optional.empty(), Optional.of(one)),
+        new ServerStep(new Summing(), 0.5, Optional.empty(), Optional.of(one), new FedAvg(), null),
         1,
         2,
         3,
@@ -108,7 +108,7 @@ class ServerStepTest {
         tileValues,
         model,
         directory.resolve("next"),
-        new ServerStep(new Summing(), 2, Optional.of(one), Optional.of(two)),
+        new ServerStep(new Summing(), 2, Optional.of(one), Optional.of(two), new FedAvg(), null),
         0,
         0,
         -1,
@@ -126,7 +126,12 @@ class ServerStepTest {
     Path base = file("base", 9, 0, 0, 0, 8, 8, 0, 0);
     ServerStep step =
         new ServerStep(
-            new Summing(), 1, Optional.of(state), Optional.of(directory.resolve("after")));
+            new Summing(),
+            1,
+            Optional.of(state),
+            Optional.of(directory.resolve("after")),
+            new FedAvg(),
+            null);
     assertThatThrownBy(() -> fold(2, base, directory.resolve("out"), step, 1, 2, 3, 4, 5))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("short has 12 bytes but 2 state vectors of 5 values need 40");
@@ -135,10 +140,12 @@ class ServerStepTest {
   @Test
   void filesBelongToAnOptimizerThatKeepsStateAndToNoOther() {
     Optional<Path> file = Optional.of(directory.resolve("state"));
-    assertThatThrownBy(() -> new ServerStep(new Summing(), 1, file, Optional.empty()))
+    assertThatThrownBy(
+            () -> new ServerStep(new Summing(), 1, file, Optional.empty(), new FedAvg(), null))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("keeps 2 vectors");
-    assertThatThrownBy(() -> new ServerStep(new Sgd(), 1, Optional.empty(), file))
+    assertThatThrownBy(
+            () -> new ServerStep(new Sgd(), 1, Optional.empty(), file, new FedAvg(), null))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("keeps 0 vectors");
   }

@@ -18,7 +18,12 @@ class SiteStepsTest {
 
   private static LocalTraining local(Integer epochs, Integer steps) {
     SiteSteps range = new SiteSteps(20, 200);
-    return new LocalTraining(null, 0.1, null, null, null, null, 4, epochs, steps)
+    return LocalTraining.builder()
+        .learningRate(0.1)
+        .batchSize(4)
+        .epochs(epochs)
+        .steps(steps)
+        .build()
         .withSiteSteps(range);
   }
 

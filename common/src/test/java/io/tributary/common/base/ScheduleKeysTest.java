@@ -3,11 +3,11 @@ package io.tributary.common.base;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.ScheduleRules;
+import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.TransformerConfig;
 import java.nio.charset.StandardCharsets;
@@ -46,8 +46,7 @@ class ScheduleKeysTest {
     assertThat(job.schedule()).isEqualTo(new ScheduleRules(ScheduleRules.Name.BALANCED, 80, 1));
     assertThat(job.model().textConfig().contextLength()).isEqualTo(2_048);
     assertThat(TextWindows.planned(job.model().textConfig())).isEqualTo(256);
-    assertThat(ProseRule.appliesTo(job)).isFalse();
-    assertThat(ProseRule.appliesTo(job("defaults: 0.4.0"))).isTrue();
+
     assertThat(warnings("")).isEmpty();
   }
 
@@ -65,7 +64,8 @@ class ScheduleKeysTest {
         "schedule: balanced, keep: best; keep"
       })
   void withTheKeyASettingChangesOnlyItself(String keys, String changed) {
-    assertThat(new Submission(job(""), List.of()).changedKeys(job(keys))).containsExactly(changed);
+    assertThat(JobKeys.differences(JobKeys.of(job("")), JobKeys.of(job(keys))))
+        .containsExactly(changed);
     assertThat(warnings(keys)).isEmpty();
   }
 
@@ -98,22 +98,16 @@ class ScheduleKeysTest {
         "keep: last; keep: last"
       })
   void withoutTheKeyAFileKeepsItsMethodAndIsToldWhy(String keys, String cause) {
-    assertThat(new Submission(job("defaults: 0.4.0, " + keys), List.of()).changedKeys(job(keys)))
-        .containsExactlyInAnyOrder("model.context-length", "model.head.window");
+    assertThat(job(keys).schedule()).isNull();
     assertThat(warnings(keys)).singleElement().asString().contains("off because of " + cause);
     assertThat(warnings("schedule: plain, " + keys)).isEmpty();
     assertThat(job("schedule: plain, " + keys)).isEqualTo(job(keys));
   }
 
   @Test
-  void aProgramThatReplacesAJobsPartsGetsWhatItGotFromTheLastRelease() {
-    JobSpec earlier = job("defaults: 0.4.0");
+  void aProgramThatReplacesAJobsStepsDropsItsSchedule() {
     LocalTraining own = LocalTraining.builder().learningRate(0.001).epochs(1).build();
-
-    assertThat(job("").local()).isEqualTo(earlier.local());
     assertThat(job("").withLocal(own).schedule()).isNull();
-    assertThat(TunedDefaults.atSite(job("").withAggregation(AggregationRules.DEFAULT), 500))
-        .isEqualTo(TunedDefaults.atSite(earlier, 500));
   }
 
   @Test

@@ -179,7 +179,7 @@ class ConfigReaderTest {
     Path file = directory.resolve("latin.yaml");
     Files.write(file, new byte[] {'#', (byte) 0xe9, (byte) 0xc3, (byte) 0xa9, '\n'});
     assertThatThrownBy(() -> ConfigReader.readYaml(file, Outer.class))
-        .hasMessageContaining("mixed encoding");
+        .hasMessageContaining("is not UTF-8 in line 1");
   }
 
   @Test

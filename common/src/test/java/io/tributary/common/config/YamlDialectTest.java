@@ -18,6 +18,7 @@ import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.yaml.snakeyaml.Yaml;
 
@@ -96,17 +97,26 @@ class YamlDialectTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE", "UTF-32LE", "UTF-32BE", "windows-1252"})
-  void shouldReadEveryEncodingWithAndWithoutMark(String encoding, @TempDir Path directory)
+  @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
+  void shouldReadWhatAByteOrderMarkSays(String encoding, @TempDir Path directory)
       throws IOException {
-    for (String mark : List.of("", encoding.startsWith("UTF") ? "\ufeff" : "")) {
-      Path file =
-          Files.writeString(
-              directory.resolve("a.yaml"),
-              mark + "name: März €\r\n---\r\n",
-              Charset.forName(encoding));
-      assertThat(ConfigReader.readYaml(file, Entry.class).name()).isEqualTo("März €");
-    }
+    Path file =
+        Files.writeString(
+            directory.resolve("a.yaml"),
+            "\ufeffname: März €\r\n---\r\n",
+            Charset.forName(encoding));
+    assertThat(ConfigReader.readYaml(file, Entry.class).name()).isEqualTo("März €");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"windows-1252, 2", "UTF-16LE, 1"})
+  void shouldNameTheLineThatIsNotUtf8(String encoding, int line, @TempDir Path directory)
+      throws IOException {
+    Path file =
+        Files.writeString(
+            directory.resolve("a.yaml"), "# a\r\nname: März\r\n", Charset.forName(encoding));
+    assertThatThrownBy(() -> ConfigReader.readYaml(file, Entry.class))
+        .hasMessageContaining(file + " is not UTF-8 in line " + line);
   }
 
   @Test

@@ -109,7 +109,8 @@ class ModelHistoryTest {
 
   @Test
   void onlyTheSuccessorThatFitsSharesARestoredJobsEpsilon() {
-    double left = new DpSgd(3, 1e-5, 40, List.of(), null).epsilonLeftAfter(30);
+    double left =
+        new DpSgd(3, 1e-5, 40, List.of(), null, null, null, null, null, null).epsilonLeftAfter(30);
     ModelHistory lost =
         SCRATCH.then(noisy("a", 40, 3, 1e-5).with(new DpSgd.Interruption(30, "b.00000000")));
     assertThat(lost.then(noisy("b", 10, left, 1e-5)).privacy().epsilon()).isEqualTo(3);
@@ -123,7 +124,10 @@ class ModelHistoryTest {
             noisy("b", 10, left, 1e-4))) {
       assertThat(lost.then(other).privacy().epsilon()).isGreaterThan(4);
     }
-    assertThat(new DpSgd(3, 1e-5, 40, List.of(), null).epsilonLeftAfter(40)).isZero();
+    assertThat(
+            new DpSgd(3, 1e-5, 40, List.of(), null, null, null, null, null, null)
+                .epsilonLeftAfter(40))
+        .isZero();
   }
 
   @ParameterizedTest
@@ -136,7 +140,9 @@ class ModelHistoryTest {
   })
   void aSiteOfAnySizeStaysWithinEpsilonAcrossARestore(
       double epsilon, double delta, double rate, int lost) {
-    double left = new DpSgd(epsilon, delta, 40, List.of(), null).epsilonLeftAfter(lost);
+    double left =
+        new DpSgd(epsilon, delta, 40, List.of(), null, null, null, null, null, null)
+            .epsilonLeftAfter(lost);
     double before = Accountant.leastNoise(epsilon, delta, rate, 400).orElseThrow();
     double after = Accountant.leastNoise(left, delta, rate, 10L * (40 - lost)).orElseThrow();
     double spent = Double.POSITIVE_INFINITY;

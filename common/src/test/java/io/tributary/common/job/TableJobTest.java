@@ -116,7 +116,8 @@ class TableJobTest {
       probabilities[pair[1]] = 1;
       counter.add(pair[0], probabilities);
     }
-    Scores scores = counter.sums().scores(new DataRules(null, null, List.of("a", "b", "c")), 6);
+    Scores scores =
+        counter.sums().scores(DataRules.builder().classes(List.of("a", "b", "c")).build(), 6);
     assertThat(
             new double[] {
               scores.accuracy(), scores.balancedAccuracy(), scores.macroF1(), scores.auc()

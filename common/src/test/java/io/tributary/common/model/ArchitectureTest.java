@@ -35,7 +35,8 @@ class ArchitectureTest {
             false,
             null,
             null,
-            new Architecture("own", 8, "lm_head", tensors));
+            new Architecture("own", 8, "lm_head", tensors),
+            null);
     return new TransformerConfig(300, 6, 2, 1, 8, 8).edit().base(base).tuning(tuning).build();
   }
 
@@ -80,7 +81,8 @@ class ArchitectureTest {
         plain.targets(),
         null,
         null,
-        TuningRules.Quantization.NF4);
+        TuningRules.Quantization.NF4,
+        null);
   }
 
   @Test
@@ -98,7 +100,8 @@ class ArchitectureTest {
                 LORA.targets(),
                 null,
                 true,
-                TuningRules.Quantization.NF4));
+                TuningRules.Quantization.NF4,
+                null));
   }
 
   @Test

@@ -32,7 +32,7 @@ class DisclosureTest {
             .toList();
     assertThat(items)
         .zipSatisfy(
-            List.of(Disclosure.values()),
+            Stream.of(Disclosure.values()).filter(each -> each != Disclosure.PROSE).toList(),
             (item, each) -> assertThat(item).startsWith("- " + each.text()));
   }
 
@@ -58,10 +58,10 @@ class DisclosureTest {
                             .collect(Collectors.joining(" "))))
         .as("describe the new field in Disclosure, and then list it here")
         .containsExactly(
-            "id usable_rows missing_columns unknown_values other_units reason obstacle rough_examples unseen_values filled_values prose merged_columns lacking least_cell common_values conversations dropping_columns",
+            "id usable_rows missing_columns unknown_values other_units reason obstacle rough_examples unseen_values filled_values merged_columns lacking least_cell common_values conversations dropping_columns",
             "job_digest verdict reason labels mixes_seeds",
             "datasets remarks limits",
-            "datasets approved_jobs",
+            "datasets",
             "name max_rounds max_bytes jobs models unsolved_methods",
             "cut_percent left_out_percent max_tokens long_in_bytes_percent thinks withheld tools");
   }

@@ -80,7 +80,10 @@ final class Statements {
         .map(
             site ->
                 new LogEntry.Folded(
-                    PSEUDONYMS.of(new SiteName(site)), digest(site + " " + sequence), 100))
+                    PSEUDONYMS.of(new SiteName(site)),
+                    digest(site + " " + sequence),
+                    100,
+                    Optional.empty()))
         .sorted((a, b) -> a.pseudonym().compareTo(b.pseudonym()))
         .toList();
   }

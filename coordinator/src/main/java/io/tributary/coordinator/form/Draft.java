@@ -3,9 +3,9 @@ package io.tributary.coordinator.form;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.base.StatedJob;
+import io.tributary.common.base.Submission;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.older.EarlierDefaults;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -48,7 +48,7 @@ public record Draft(
           yaml,
           null,
           List.of(),
-          new String(EarlierDefaults.withFallbacks(stated, job).toJson(), StandardCharsets.UTF_8));
+          new String(Submission.of(stated, job).toJson(), StandardCharsets.UTF_8));
     } catch (UserErrorException e) {
       return new Draft(yaml, null, List.of(new Problem(null, String.valueOf(e.getMessage()))));
     }

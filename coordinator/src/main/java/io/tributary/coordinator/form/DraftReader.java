@@ -34,6 +34,8 @@ final class DraftReader {
           List.of(0.0),
           List.of(1.0),
           null,
+          null,
+          null,
           null);
 
   private static final Pattern HUB_NAME = Pattern.compile("(\\w[\\w.-]*/)?\\w[\\w.-]*");

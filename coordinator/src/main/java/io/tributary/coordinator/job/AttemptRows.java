@@ -7,6 +7,7 @@ import io.tributary.coordinator.ledger.UploadRow;
 import io.tributary.coordinator.round.Recovered;
 import io.tributary.coordinator.round.SiteState;
 import io.tributary.coordinator.round.SiteTask;
+import io.tributary.coordinator.round.SiteTask.Patience;
 import io.tributary.coordinator.round.SiteTasks;
 import io.tributary.coordinator.round.UpdateReceipt;
 import java.util.ArrayList;
@@ -108,7 +109,12 @@ final class AttemptRows {
     }
     if (isOpen) { // also one whose update was discarded
       return new SiteTask(
-          attempt.attempt(), new SiteState.Offered(), OptionalLong.empty(), row.rejoins());
+          attempt.attempt(),
+          new SiteState.Offered(),
+          OptionalLong.empty(),
+          row.rejoins(),
+          Patience.FULL,
+          false);
     }
     return task(row, endState(row, Optional.empty()));
   }
@@ -151,7 +157,8 @@ final class AttemptRows {
   }
 
   private static SiteTask task(TaskRow row, SiteState state) {
-    return new SiteTask(row.attempt(), state, OptionalLong.empty(), row.rejoins());
+    return new SiteTask(
+        row.attempt(), state, OptionalLong.empty(), row.rejoins(), Patience.FULL, false);
   }
 
   private static Optional<UploadRow> upload(TaskRow row, List<UploadRow> uploads) {

@@ -84,7 +84,7 @@ public final class BestRound {
   }
 
   private boolean isBetter(RoundRecord record) {
-    return (BalancedRounds.areIn(job) ? SiteBySite.of(best, record) : Optional.<SiteBySite>empty())
+    return (BalancedRounds.wereIn(job) ? SiteBySite.of(best, record) : Optional.<SiteBySite>empty())
         .map(SiteBySite::favoursLater)
         .orElseGet(() -> loss(record, best) < loss(best, record));
   }
@@ -234,7 +234,7 @@ public final class BestRound {
     }
     return Optional.of(
             "This job has no balanced rounds, which help a small site: see `schedule` in docs/reference/jobs.md.")
-        .filter(any -> !BalancedRounds.areIn(job));
+        .filter(any -> !BalancedRounds.wereIn(job));
   }
 
   /** Says that a model is the best checkpoint, if it is, and how it was chosen. */
@@ -250,7 +250,7 @@ public final class BestRound {
                     ? "the solved head, before round 1"
                     : "the initial model")
             + (best.round() < latest.round() ? ". Later rounds are not in the model." : ".")
-            + (BalancedRounds.areIn(job)
+            + (BalancedRounds.wereIn(job)
                 ? " In balanced rounds each site counts alike, and with exact answers a later round wins unless clearly fewer are right."
                 : "");
     return Stream.concat(
@@ -278,7 +278,7 @@ public final class BestRound {
     String losses =
         String.format(
                 Locale.ROOT,
-                BalancedRounds.areIn(job)
+                BalancedRounds.wereIn(job)
                     ? "Round %d did best with each site counted alike, at a validation loss of %.4f"
                     : "Round %d had the best validation loss, %.4f",
                 best.round(),
@@ -288,7 +288,7 @@ public final class BestRound {
                 : String.format(
                     Locale.ROOT, "; round %d had %.4f", latest.round(), latest.heldOut().loss()));
     boolean looksWorse =
-        !BalancedRounds.areIn(job)
+        !BalancedRounds.wereIn(job)
             && latest.heldOut().loss() != null
             && latest.heldOut().loss() < best.heldOut().loss();
     return losses

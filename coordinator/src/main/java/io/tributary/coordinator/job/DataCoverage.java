@@ -3,7 +3,6 @@ package io.tributary.coordinator.job;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.UnweightedMean;
 import io.tributary.common.base.FittedRounds;
-import io.tributary.common.base.ProseRule;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.exchange.Exchanges;
@@ -143,11 +142,7 @@ public final class DataCoverage {
   public Optional<String> openRounds(Supplier<Optional<StatedJob>> stated) {
     return TunedDefaults.followsData(job)
             && stated.get().filter(keys -> FittedRounds.applies(keys, job)).isPresent()
-        ? Optional.of(
-            "The job makes more and shorter rounds if a site turns out to be large."
-                + (ProseRule.appliesTo(job)
-                    ? " It makes fewer rounds and passes if the sites have only prose."
-                    : ""))
+        ? Optional.of("The job makes more and shorter rounds if a site turns out to be large.")
         : Optional.empty();
   }
 

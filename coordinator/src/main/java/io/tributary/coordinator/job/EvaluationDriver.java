@@ -151,7 +151,7 @@ final class EvaluationDriver extends Phase {
             report.getWholeAnswers(),
             report.getWholeCalls() == 0
                 ? null
-                : new RightAnswers(report.getRightCalls(), report.getWholeCalls()));
+                : new RightAnswers(report.getRightCalls(), report.getWholeCalls(), null));
   }
 
   private static AnswerSums answers(EvaluationReport report) {

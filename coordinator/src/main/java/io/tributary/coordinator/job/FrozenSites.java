@@ -98,7 +98,8 @@ final class FrozenSites {
         answers.stream()
             .map(
                 site ->
-                    new RoundRecord.SiteLoss(site.site(), site.state(), site.reason(), null, null))
+                    new RoundRecord.SiteLoss(
+                        site.site(), site.state(), site.reason(), null, null, null, null))
             .toList());
   }
 

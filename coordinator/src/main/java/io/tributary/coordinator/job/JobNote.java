@@ -3,7 +3,6 @@ package io.tributary.coordinator.job;
 import io.tributary.common.history.PlanNote;
 import io.tributary.common.model.KebabCase;
 import java.util.List;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -20,13 +19,6 @@ public record JobNote(Kind kind, String text) {
     WARNING
   }
 
-  // These are the words of released versions. They do not follow changes to today's sentences.
-  private static final Pattern OLDER_PLAN =
-      Pattern.compile("The job (will take|makes|reads) |In each of its rounds|Over all rounds");
-  private static final Pattern OLDER_RESULT =
-      Pattern.compile(
-          "The job kept its best checkpoint: |Compared with the model that it continues, ");
-
   public static JobNote plan(String text) {
     return new JobNote(Kind.PLAN, text);
   }
@@ -41,14 +33,6 @@ public record JobNote(Kind kind, String text) {
 
   public static JobNote of(PlanNote note) {
     return note.warns() ? warning(note.text()) : plan(note.text());
-  }
-
-  /** Reads a note that was stored or sent without its kind. */
-  public static JobNote ofOlder(String text) {
-    if (OLDER_PLAN.matcher(text).lookingAt()) {
-      return plan(text);
-    }
-    return OLDER_RESULT.matcher(text).lookingAt() ? result(text) : warning(text);
   }
 
   /** Reads a note from JSON. A kind that only a newer coordinator knows counts as a warning. */

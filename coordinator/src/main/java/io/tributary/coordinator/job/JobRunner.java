@@ -302,25 +302,12 @@ public final class JobRunner {
 
   /** Ends the job in order; {@link #done} tells when. */
   public void stop(String why) {
-    endEarly(new Halt(JobState.STOPPED, why));
-  }
 
-  /** Completes the job with the rounds that it has. */
-  public void complete(String why) {
-    endEarly(new Halt(JobState.COMPLETED, why));
-  }
-
-  /** Returns the rounds that have a model. */
-  public int roundsDone() {
-    return head.map(model -> model.next().roundsDone()).orElse(0);
-  }
-
-  private void endEarly(Halt end) {
     if (halt.filter(wanted -> !wanted.isPause()).isPresent() || done.isDone()) {
       return;
     }
-    halt = Optional.of(end);
-    open.ifPresentOrElse(phase -> phase.stop(end.reason()), this::haltWhenIdle);
+    halt = Optional.of(new Halt(JobState.STOPPED, why));
+    open.ifPresentOrElse(phase -> phase.stop(why), this::haltWhenIdle);
   }
 
   /**
@@ -704,10 +691,7 @@ public final class JobRunner {
   private void finish(ModelReference newest) {
     RoundRecord kept = history.best().kept(true).orElseThrow();
     int last = newest.next().roundsDone();
-    String why =
-        last < context.spec().rounds()
-            ? halt.map(Halt::reason).orElseGet(history.best()::whyEnough)
-            : null;
+    String why = last < context.spec().rounds() ? history.best().whyEnough() : null;
     if (context.spec().rounds() == 0 && kept.heldOut().loss() == null) {
       end(
           JobState.FAILED,
@@ -764,8 +748,6 @@ public final class JobRunner {
     Halt wanted = halt.orElseThrow();
     if (wanted.isPause()) {
       leave(ShownState.PAUSED, wanted.reason());
-    } else if (wanted.state() == JobState.COMPLETED) {
-      finish(head.orElseThrow());
     } else {
       end(JobState.STOPPED, wanted.reason());
     }

@@ -1,6 +1,5 @@
 package io.tributary.coordinator.job;
 
-import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.round.SiteState;
@@ -34,7 +33,7 @@ import java.util.Optional;
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record JobStatus(
-    @JsonAlias("run") String job,
+    String job,
     String state,
     String reason,
     int round,
@@ -103,123 +102,5 @@ public record JobStatus(
               .orElse(null),
           task.map(SiteTask::rejoins).orElse(0));
     }
-  }
-
-  /** Creates the status of a job that is not solving its head. */
-  public JobStatus(
-      String job,
-      String state,
-      String reason,
-      int round,
-      int rounds,
-      Integer attempt,
-      String phase,
-      Waiting waiting,
-      String modelDigest,
-      List<Site> sites,
-      List<RoundRecord> history,
-      long bytesUp,
-      long bytesDown,
-      double seconds,
-      Long peakResidentBytes,
-      Boolean roundsAtMost) {
-    this(
-        job,
-        state,
-        reason,
-        round,
-        rounds,
-        attempt,
-        phase,
-        waiting,
-        modelDigest,
-        sites,
-        history,
-        bytesUp,
-        bytesDown,
-        seconds,
-        peakResidentBytes,
-        roundsAtMost,
-        null);
-  }
-
-  /** Of a job whose number of rounds is known. */
-  public JobStatus(
-      String job,
-      String state,
-      String reason,
-      int round,
-      int rounds,
-      Integer attempt,
-      String phase,
-      Waiting waiting,
-      String modelDigest,
-      List<Site> sites,
-      List<RoundRecord> history,
-      long bytesUp,
-      long bytesDown,
-      double seconds,
-      Long peakResidentBytes) {
-    this(
-        job,
-        state,
-        reason,
-        round,
-        rounds,
-        attempt,
-        phase,
-        waiting,
-        modelDigest,
-        sites,
-        history,
-        bytesUp,
-        bytesDown,
-        seconds,
-        peakResidentBytes,
-        null);
-  }
-
-  /** Of a job that does not wait for sites. */
-  public JobStatus(
-      String job,
-      String state,
-      String reason,
-      int round,
-      int rounds,
-      Integer attempt,
-      String phase,
-      String modelDigest,
-      List<Site> sites,
-      List<RoundRecord> history,
-      long bytesUp,
-      long bytesDown,
-      double seconds,
-      Long peakResidentBytes) {
-    this(
-        job,
-        state,
-        reason,
-        round,
-        rounds,
-        attempt,
-        phase,
-        null,
-        modelDigest,
-        sites,
-        history,
-        bytesUp,
-        bytesDown,
-        seconds,
-        peakResidentBytes);
-  }
-
-  /**
-   * The name of {@link #job()} in the release b11c14c.
-   *
-   * @deprecated use {@link #job()}
-   */
-  @Deprecated
-  public String run() {
-    return job;
   }
 }

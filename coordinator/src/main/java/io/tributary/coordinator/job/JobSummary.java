@@ -1,6 +1,5 @@
 package io.tributary.coordinator.job;
 
-import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.ShownState;
@@ -28,12 +27,12 @@ import io.tributary.common.job.internal.ShownState;
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record JobSummary(
-    @JsonAlias("run") String job,
+    String job,
     String outcome,
     String reason,
     int rounds,
-    @JsonAlias("heldOutNatsPerByteInitial") Double heldOutLossInitial,
-    @JsonAlias("heldOutNatsPerByteFinal") Double heldOutLossFinal,
+    Double heldOutLossInitial,
+    Double heldOutLossFinal,
     String modelDigest,
     String modelDirectory,
     long bytesUp,
@@ -48,68 +47,5 @@ public record JobSummary(
   @com.fasterxml.jackson.annotation.JsonIgnore
   public boolean isCompleted() {
     return ShownState.of(outcome) == ShownState.COMPLETED;
-  }
-
-  /** Without scores and remark. */
-  public JobSummary(
-      String job,
-      String outcome,
-      String reason,
-      int rounds,
-      Double heldOutLossInitial,
-      Double heldOutLossFinal,
-      String modelDigest,
-      String modelDirectory,
-      long bytesUp,
-      long bytesDown,
-      double seconds,
-      Double roundOverheadSecondsMedian,
-      Long peakResidentBytes) {
-    this(
-        job,
-        outcome,
-        reason,
-        rounds,
-        heldOutLossInitial,
-        heldOutLossFinal,
-        modelDigest,
-        modelDirectory,
-        bytesUp,
-        bytesDown,
-        seconds,
-        roundOverheadSecondsMedian,
-        peakResidentBytes,
-        null,
-        null);
-  }
-
-  /**
-   * The name of {@link #job()} in the release b11c14c.
-   *
-   * @deprecated use {@link #job()}
-   */
-  @Deprecated
-  public String run() {
-    return job;
-  }
-
-  /**
-   * The name of {@link #heldOutLossInitial()} in the release b11c14c.
-   *
-   * @deprecated use {@link #heldOutLossInitial()}
-   */
-  @Deprecated
-  public Double heldOutNatsPerByteInitial() {
-    return heldOutLossInitial;
-  }
-
-  /**
-   * The name of {@link #heldOutLossFinal()} in the release b11c14c.
-   *
-   * @deprecated use {@link #heldOutLossFinal()}
-   */
-  @Deprecated
-  public Double heldOutNatsPerByteFinal() {
-    return heldOutLossFinal;
   }
 }

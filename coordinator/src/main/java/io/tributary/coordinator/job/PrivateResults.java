@@ -45,7 +45,7 @@ public final class PrivateResults {
     List<HeldOutLoss> scored =
         reports.stream().filter(report -> report.privacy().scoreNoise() > 0).toList();
     if (scored.isEmpty() || !hasQuorum) {
-      return new RoundRecord.Privacy(persons, null, null, null, costs(reports));
+      return new RoundRecord.Privacy(persons, null, null, null, costs(reports), null, null);
     }
     double records = scored.stream().mapToDouble(report -> (double) report.exampleCount()).sum();
     double share =

@@ -5,7 +5,6 @@ import io.tributary.common.algorithm.FoldInput;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.job.TaskJobs;
 import io.tributary.common.masks.MaskKey;
 import io.tributary.common.masks.MaskedRound;
 import io.tributary.common.masks.MaskedSum;
@@ -709,7 +708,7 @@ final class RoundDriver extends Phase {
         new UploadStore.UploadFacts(
             manifest,
             offer.getWeight(),
-            TaskJobs.newMetrics(offer.getMetricsMap()),
+            StoredMetrics.withTodaysNames(offer.getMetricsMap()),
             model.digest());
     Optional<String> violation =
         facts

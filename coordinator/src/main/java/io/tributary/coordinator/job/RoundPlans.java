@@ -149,7 +149,7 @@ public final class RoundPlans {
         cohort,
         step.isExchange() ? cohort : rules.selectedSites(),
         quorum,
-        Timeout.DEADLINE.millis(rules.deadlineMillis()),
+        rules.deadlineMillis(),
         rules.rejoinGraceMillis(),
         Math.min(
             step.isExchange() ? rules.rejoinGraceMillis() : gatherMillis, rules.startWaitMillis()),
@@ -258,7 +258,7 @@ public final class RoundPlans {
         round,
         wantedSites,
         gatherMillis,
-        Timeout.EVALUATION_DEADLINE.millis(rules.evaluationDeadlineMillis()),
+        rules.evaluationDeadlineMillis(),
         rules.rejoinGraceMillis(),
         rules.evaluationShare(),
         patience,

@@ -5,12 +5,10 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.exchange.SummedScores;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.Statistics;
-import io.tributary.common.job.TaskJobs;
 import io.tributary.common.scores.Interval;
 import io.tributary.common.scores.RightAnswers;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
@@ -66,90 +64,6 @@ public record RoundRecord(
     List<SitePace> pace,
     String headSolve,
     String untrainedClasses) {
-  /** The constructor of release f0be87fc. */
-  public RoundRecord(
-      String job,
-      int round,
-      int attempt,
-      String outcome,
-      String reason,
-      String startedAt,
-      List<String> selected,
-      List<Site> sites,
-      String baseDigest,
-      String modelDigest,
-      HeldOut heldOut,
-      long bytesUp,
-      long bytesDown,
-      double seconds,
-      double overheadSeconds,
-      List<SitePace> pace) {
-    this(
-        job,
-        round,
-        attempt,
-        outcome,
-        reason,
-        startedAt,
-        selected,
-        sites,
-        baseDigest,
-        modelDigest,
-        heldOut,
-        bytesUp,
-        bytesDown,
-        seconds,
-        overheadSeconds,
-        pace,
-        null,
-        null);
-  }
-
-  /** Of a round whose sites all kept pace. */
-  public RoundRecord(
-      String job,
-      int round,
-      int attempt,
-      String outcome,
-      String reason,
-      String startedAt,
-      List<String> selected,
-      List<Site> sites,
-      String baseDigest,
-      String modelDigest,
-      HeldOut heldOut,
-      long bytesUp,
-      long bytesDown,
-      double seconds,
-      double overheadSeconds) {
-    this(
-        job,
-        round,
-        attempt,
-        outcome,
-        reason,
-        startedAt,
-        selected,
-        sites,
-        baseDigest,
-        modelDigest,
-        heldOut,
-        bytesUp,
-        bytesDown,
-        seconds,
-        overheadSeconds,
-        null);
-  }
-
-  /**
-   * The name of {@link #job()} in the release b11c14c.
-   *
-   * @deprecated use {@link #job()}
-   */
-  @Deprecated
-  public String run() {
-    return job;
-  }
 
   /**
    * How a site has behaved in the job so far.
@@ -193,11 +107,10 @@ public record RoundRecord(
       Long weight,
       String updateDigest,
       Map<String, Double> metrics) {
-    /** Gives the training loss both of its names. */
+    /** Also reads the records of earlier releases. */
     public Site {
       if (metrics != null) {
-        metrics = new TreeMap<>(TaskJobs.newMetrics(metrics));
-        metrics.putAll(TaskJobs.oldMetrics(metrics));
+        metrics = StoredMetrics.withTodaysNames(metrics);
       }
     }
   }
@@ -229,41 +142,6 @@ public record RoundRecord(
       Privacy privacy,
       String unscoredClasses,
       RightAnswers rightAnswers) {
-    /** Without whole answers. */
-    public HeldOut(
-        Double loss,
-        double lossTotal,
-        long exampleCount,
-        String reason,
-        List<SiteLoss> sites,
-        Scores scores,
-        Statistics statistics,
-        Privacy privacy,
-        String unscoredClasses) {
-      this(
-          loss,
-          lossTotal,
-          exampleCount,
-          reason,
-          sites,
-          scores,
-          statistics,
-          privacy,
-          unscoredClasses,
-          null);
-    }
-
-    /** For a job without privacy. */
-    public HeldOut(
-        Double loss,
-        double lossTotal,
-        long exampleCount,
-        String reason,
-        List<SiteLoss> sites,
-        Scores scores,
-        Statistics statistics) {
-      this(loss, lossTotal, exampleCount, reason, sites, scores, statistics, null, null);
-    }
 
     /**
      * Earlier releases stored a bounded loss. The sites' reports beside it give the true one,
@@ -305,42 +183,12 @@ public record RoundRecord(
     /** A loss alone. */
     public HeldOut(
         Double loss, double lossTotal, long exampleCount, String reason, List<SiteLoss> sites) {
-      this(loss, lossTotal, exampleCount, reason, sites, null, null);
+      this(loss, lossTotal, exampleCount, reason, sites, null, null, null, null, null);
     }
 
     /** Why there is no loss; null if there is one. */
     public String whyNoLoss() {
       return loss == null ? reason : null;
-    }
-
-    /**
-     * The name of {@link #loss()} in the release b11c14c.
-     *
-     * @deprecated use {@link #loss()}
-     */
-    @Deprecated
-    public Double natsPerByte() {
-      return loss;
-    }
-
-    /**
-     * The name of {@link #lossTotal()} in the release b11c14c.
-     *
-     * @deprecated use {@link #lossTotal()}
-     */
-    @Deprecated
-    public double natsTotal() {
-      return lossTotal;
-    }
-
-    /**
-     * The name of {@link #exampleCount()} in the release b11c14c.
-     *
-     * @deprecated use {@link #exampleCount()}
-     */
-    @Deprecated
-    public long byteCount() {
-      return exampleCount;
     }
   }
 
@@ -363,38 +211,7 @@ public record RoundRecord(
       @JsonAlias("natsPerByte") Double loss,
       @JsonAlias("byteCount") Long exampleCount,
       Scores scores,
-      RightAnswers rightAnswers) {
-    /** Without whole answers. */
-    public SiteLoss(
-        String site, String state, String reason, Double loss, Long exampleCount, Scores scores) {
-      this(site, state, reason, loss, exampleCount, scores, null);
-    }
-
-    /** A loss alone. */
-    public SiteLoss(String site, String state, String reason, Double loss, Long exampleCount) {
-      this(site, state, reason, loss, exampleCount, null);
-    }
-
-    /**
-     * The name of {@link #loss()} in the release b11c14c.
-     *
-     * @deprecated use {@link #loss()}
-     */
-    @Deprecated
-    public Double natsPerByte() {
-      return loss;
-    }
-
-    /**
-     * The name of {@link #exampleCount()} in the release b11c14c.
-     *
-     * @deprecated use {@link #exampleCount()}
-     */
-    @Deprecated
-    public Long byteCount() {
-      return exampleCount;
-    }
-  }
+      RightAnswers rightAnswers) {}
 
   /**
    * What the sites of a private job report beside the loss. All but {@code persons} comes with the
@@ -415,11 +232,5 @@ public record RoundRecord(
       Interval interval,
       List<Double> renyiCosts,
       Double auc,
-      Interval aucInterval) {
-    /** A result without an AUC. */
-    public Privacy(
-        boolean persons, String metric, Double value, Interval interval, List<Double> renyiCosts) {
-      this(persons, metric, value, interval, renyiCosts, null, null);
-    }
-  }
+      Interval aucInterval) {}
 }

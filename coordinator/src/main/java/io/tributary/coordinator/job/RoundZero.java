@@ -12,6 +12,7 @@ import io.tributary.coordinator.round.EvaluationMachine;
 import io.tributary.coordinator.round.EvaluationState;
 import io.tributary.coordinator.round.SiteState;
 import io.tributary.coordinator.round.SiteTask;
+import io.tributary.coordinator.round.SiteTask.Patience;
 import io.tributary.coordinator.round.SiteTasks;
 import java.util.Collections;
 import java.util.HashMap;
@@ -203,7 +204,9 @@ final class RoundZero {
                     EvaluationMachine.ATTEMPT,
                     SiteState.Refused.declined(why),
                     OptionalLong.empty(),
-                    0)));
+                    0,
+                    Patience.FULL,
+                    false)));
     return new EvaluationState.Finished(evaluation.reason(), SiteTasks.of(tasks));
   }
 

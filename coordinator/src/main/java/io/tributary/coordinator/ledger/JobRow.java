@@ -32,7 +32,7 @@ public record JobRow(
     String reason,
     ByteString pseudonymKey,
     Instant submittedAt) {
-  /** How the reason of a stranded job begins. The commands of release f0be87fc look for it. */
+  /** How the reason of a stranded job begins. */
   public static final String STRANDED = "too few sites";
 
   /** A job that is submitted to this version. */

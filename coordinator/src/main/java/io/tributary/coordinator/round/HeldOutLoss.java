@@ -18,7 +18,7 @@ import java.util.List;
  * @param exampleCount number of predictions, at least 1
  * @param answers what the model answered, if the site has said
  * @param statistics of a job that asks for them; else null
- * @param privacy of a private job, unless the site is older; else null
+ * @param privacy of a private job, if the site has sent it; else null
  * @param rightAnswers of conversations, if the site has said; else null
  */
 public record HeldOutLoss(
@@ -40,11 +40,6 @@ public record HeldOutLoss(
       Checks.range("score_noise", scoreNoise, 0, MAX_LOSS);
       rankedPairs.forEach(sum -> Checks.range("ranked_pairs", sum, -MAX_LOSS, MAX_LOSS));
       renyiCosts.forEach(cost -> Checks.range("renyi_costs", cost, 0, MAX_LOSS));
-    }
-
-    /** A report without pairs. */
-    public Privacy(boolean persons, double scoreTotal, double scoreNoise, List<Double> renyiCosts) {
-      this(persons, scoreTotal, scoreNoise, renyiCosts, List.of());
     }
   }
 
@@ -74,15 +69,9 @@ public record HeldOutLoss(
     lossTotal = Math.min(lossTotal, MAX_LOSS * exampleCount);
   }
 
-  /** For a job without privacy. */
-  public HeldOutLoss(
-      double lossTotal, long exampleCount, AnswerSums answers, Statistics statistics) {
-    this(lossTotal, exampleCount, answers, statistics, null, null);
-  }
-
   /** A loss alone. */
   public HeldOutLoss(double lossTotal, long exampleCount) {
-    this(lossTotal, exampleCount, AnswerSums.NONE, null);
+    this(lossTotal, exampleCount, AnswerSums.NONE, null, null, null);
   }
 
   /** A site's loss counts up to so many times the median site's. */

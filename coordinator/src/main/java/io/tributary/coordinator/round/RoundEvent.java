@@ -33,11 +33,7 @@ public sealed interface RoundEvent {
 
   /** A site's connection is gone. */
   record SiteDisconnected(long nowMillis, SiteName site, long extraGraceMillis)
-      implements RoundEvent, EvaluationEvent {
-    public SiteDisconnected(long nowMillis, SiteName site) {
-      this(nowMillis, site, 0);
-    }
-  }
+      implements RoundEvent, EvaluationEvent {}
 
   /** The site takes the task. */
   record TaskAccepted(long nowMillis, SiteName site, int attempt)

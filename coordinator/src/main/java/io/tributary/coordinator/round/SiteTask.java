@@ -39,11 +39,6 @@ public record SiteTask(
     }
   }
 
-  /** A task of a site that is waited for. */
-  public SiteTask(int attempt, SiteState state, OptionalLong lostAtMillis, int rejoins) {
-    this(attempt, state, lostAtMillis, rejoins, Patience.FULL, false);
-  }
-
   static SiteTask offered(int attempt, Patience patience) {
     return new SiteTask(attempt, new SiteState.Offered(), OptionalLong.empty(), 0, patience, false);
   }

@@ -25,7 +25,6 @@ import org.jspecify.annotations.NullMarked;
 /** Sends a coordinator the files that a job starts from, and goes on where an upload was cut. */
 @NullMarked
 public final class ModelUploads {
-  public static final String NO_MODELS = "the coordinator takes no models to continue";
 
   private static final int MAX_QUESTIONS = 200;
 
@@ -50,10 +49,6 @@ public final class ModelUploads {
                 uploaded));
   }
 
-  /**
-   * An older coordinator gets nothing. It may have the model from a job, and else refuses the new
-   * one.
-   */
   public void sendStart(ModelDirectory start) {
     ModelDescription model = start.description();
     byte[] body =
@@ -63,23 +58,17 @@ public final class ModelUploads {
                 model,
                 "history",
                 Json.of(new HistoryFile(model.digest(), Histories.of(start)).fields())));
-    try {
-      send(
-          "the model to continue",
-          (long) model.config().layout().parameterCount() * Float.BYTES,
-          () -> post.apply("/v1/models", body),
-          first ->
-              sendFrom(
-                  first,
-                  start.weightsFile(model.digest()),
-                  "/v1/weights/" + model.digest(),
-                  /* encoded= */ true,
-                  any -> {}));
-    } catch (UserErrorException e) {
-      if (!NO_MODELS.equals(e.getMessage())) {
-        throw e;
-      }
-    }
+    send(
+        "the model to continue",
+        (long) model.config().layout().parameterCount() * Float.BYTES,
+        () -> post.apply("/v1/models", body),
+        first ->
+            sendFrom(
+                first,
+                start.weightsFile(model.digest()),
+                "/v1/weights/" + model.digest(),
+                /* encoded= */ true,
+                any -> {}));
   }
 
   /** If an earlier upload has left wrong bytes, the second pass sends all. */

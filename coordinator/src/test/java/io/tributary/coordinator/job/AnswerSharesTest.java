@@ -26,7 +26,7 @@ class AnswerSharesTest {
                         1.0,
                         999L,
                         null,
-                        new RightAnswers(counts[2 * i], counts[2 * i + 1])))
+                        new RightAnswers(counts[2 * i], counts[2 * i + 1], null)))
             .toList();
     RightAnswers all =
         sites.stream()
@@ -48,7 +48,7 @@ class AnswerSharesTest {
 
   @Test
   void aSiteWithoutACountWithholdsTheShareOfAllSites() {
-    RightAnswers all = new RightAnswers(29, 29);
+    RightAnswers all = new RightAnswers(29, 29, null);
     List<RoundRecord.SiteLoss> sites =
         List.of(
             new RoundRecord.SiteLoss("new", "reported", null, 0.1, 999L, null, all),
@@ -85,6 +85,7 @@ class AnswerSharesTest {
     assertThatIllegalArgumentException()
         .isThrownBy(
             () ->
-                new HeldOutLoss(1, 9, AnswerSums.NONE, null, null, new RightAnswers(right, total)));
+                new HeldOutLoss(
+                    1, 9, AnswerSums.NONE, null, null, new RightAnswers(right, total, null)));
   }
 }

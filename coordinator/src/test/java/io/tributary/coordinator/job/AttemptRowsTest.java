@@ -12,6 +12,7 @@ import io.tributary.coordinator.ledger.UploadRow.State;
 import io.tributary.coordinator.round.Recovered;
 import io.tributary.coordinator.round.SiteState;
 import io.tributary.coordinator.round.SiteTask;
+import io.tributary.coordinator.round.SiteTask.Patience;
 import io.tributary.coordinator.round.SiteTasks;
 import java.util.List;
 import java.util.Map;
@@ -117,7 +118,12 @@ class AttemptRowsTest {
                 Map.of(
                     A,
                     new SiteTask(
-                        2, new SiteState.Training(1, 9), java.util.OptionalLong.of(5), 1))));
+                        2,
+                        new SiteState.Training(1, 9),
+                        java.util.OptionalLong.of(5),
+                        1,
+                        Patience.FULL,
+                        false))));
     assertThat(rows).containsExactly(new TaskRow(A, 2, TaskRow.WORKING, "", 1));
   }
 }

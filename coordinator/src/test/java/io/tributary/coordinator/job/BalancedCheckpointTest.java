@@ -3,6 +3,7 @@ package io.tributary.coordinator.job;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.common.base.UnresolvedJob;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.TransformerConfig;
@@ -28,7 +29,7 @@ class BalancedCheckpointTest {
                 largeLoss,
                 200L * tokens,
                 null,
-                new RightAnswers(rightOf200, 200)),
+                new RightAnswers(rightOf200, 200, null)),
             new RoundRecord.SiteLoss(
                 "small",
                 "reported",
@@ -36,7 +37,7 @@ class BalancedCheckpointTest {
                 smallLoss,
                 10L * tokens,
                 null,
-                new RightAnswers(rightOf10, 10)));
+                new RightAnswers(rightOf10, 10, null)));
     return new RoundRecord(
         "a",
         round,
@@ -53,33 +54,40 @@ class BalancedCheckpointTest {
         0,
         0,
         0,
+        null,
+        null,
         null);
   }
 
+  private static JobSpec job(String keys) {
+    return UnresolvedJob.of(
+            ("{name: a, model: {from: a}, " + keys + "}").getBytes(StandardCharsets.UTF_8),
+            "the job")
+        .orElseThrow()
+        .resolved(
+            TransformerConfig.preset("gpt-tiny")
+                .edit()
+                .base(new BaseModel("a", null, "0".repeat(64), 1, false, false))
+                .build(),
+            null,
+            () -> 2);
+  }
+
   private static int kept(String keys, RoundRecord... rounds) {
-    JobSpec job =
-        UnresolvedJob.of(
-                ("{name: a, model: {from: a}, " + keys + "}").getBytes(StandardCharsets.UTF_8),
-                "the job")
-            .orElseThrow()
-            .resolved(
-                TransformerConfig.preset("gpt-tiny")
-                    .edit()
-                    .base(new BaseModel("a", null, "0".repeat(64), 1, false, false))
-                    .build(),
-                null,
-                () -> 2);
-    return new BestRound(job, List.of(rounds)).kept(true).orElseThrow().round();
+    return new BestRound(job(keys), List.of(rounds)).kept(true).orElseThrow().round();
   }
 
   @Test
-  void theSmallSiteCountsAsMuchExceptUnderEarlierDefaults() {
+  void theSmallSiteCountsAsMuchInBalancedRounds() {
     RoundRecord[] rounds = {round(1, PROSE, 2.0, 0, 2.0, 0), round(2, PROSE, 1.9, 0, 2.5, 0)};
 
     assertThat(kept(BEST, rounds)).isEqualTo(1);
-    assertThat(kept("defaults: 0.4.0", rounds)).isEqualTo(1);
+    JobSpec unnamed = Kinds.with(job(BEST), "schedule", null);
+    assertThat(new BestRound(unnamed, List.of(rounds)).kept(true).orElseThrow().round())
+        .as("as 0.4.0 stored it")
+        .isEqualTo(1);
     assertThat(kept("", rounds)).as("the schedule keeps the last").isEqualTo(2);
-    assertThat(kept("defaults: 0.3.0", rounds)).isEqualTo(2);
+    assertThat(kept("schedule: plain", rounds)).isEqualTo(2);
   }
 
   @Test

@@ -20,7 +20,8 @@ class BestRoundTest {
     List<RoundRecord.SiteLoss> sites =
         IntStream.range(0, losses.length)
             .mapToObj(
-                i -> new RoundRecord.SiteLoss("s" + i, "reported", null, losses[i], 10L, null))
+                i ->
+                    new RoundRecord.SiteLoss("s" + i, "reported", null, losses[i], 10L, null, null))
             .toList();
     return new RoundRecord(
         "t",
@@ -38,6 +39,8 @@ class BestRoundTest {
         0,
         0,
         0,
+        null,
+        null,
         null);
   }
 

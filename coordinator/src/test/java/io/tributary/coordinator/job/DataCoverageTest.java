@@ -11,8 +11,8 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class DataCoverageTest {
-  /** The job that prose gets too. */
-  private static final String ONE_PASS = "defaults: 0.3.0";
+
+  private static final String ONE_PASS = "schedule: plain";
 
   private static DataCoverage of(String keys) {
     String yaml = "{name: a, rounds: 10, model: {from: a}, %s}".formatted(keys);
@@ -42,7 +42,24 @@ class DataCoverageTest {
     for (int round = 1; round <= rounds; round++) {
       coverage.add(
           new RoundRecord(
-              "a", round, 1, "committed", "", "", List.of(), sites, "", "", null, 0, 0, 0, 0));
+              "a",
+              round,
+              1,
+              "committed",
+              "",
+              "",
+              List.of(),
+              sites,
+              "",
+              "",
+              null,
+              0,
+              0,
+              0,
+              0,
+              null,
+              null,
+              null));
     }
   }
 

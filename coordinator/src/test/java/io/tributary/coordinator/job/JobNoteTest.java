@@ -29,13 +29,4 @@ class JobNoteTest {
         .map(JobNote::line)
         .containsExactly("warning: a");
   }
-
-  @Test
-  void anOlderCoordinatorsNotesAreToldApartByTheirWords() throws IOException {
-    assertThat(
-            sent(
-                "{'notes': ['The job reads 9', 'The job kept its best checkpoint: round 1', 'The job lacks']}"))
-        .map(JobNote::kind)
-        .containsExactly(JobNote.Kind.PLAN, JobNote.Kind.RESULT, JobNote.Kind.WARNING);
-  }
 }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.common.base.BalancedRounds;
 import io.tributary.common.base.FittedRounds;
-import io.tributary.common.base.ProseRule;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.base.UnresolvedJob;
@@ -17,7 +16,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
-import net.jqwik.api.Assume;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
@@ -54,10 +52,9 @@ class LargeSitePlanTest {
   @Property(tries = 40, seed = "99")
   void roundsAreBoundedAndEverySiteMakesOnePass(
       @ForAll @IntRange(min = 70_000, max = 20_000_000) int largest,
-      @ForAll @IntRange(min = 10, max = 70_000) int other,
-      @ForAll boolean pinned) {
-    Assume.that(pinned || other >= 160); // the schedule gives a smaller site its minimum of steps
-    JobSpec fitted = fitted(pinned ? "defaults: 0.4.0" : "", largest);
+      @ForAll @IntRange(min = 160, max = 70_000)
+          int other) { // a smaller site takes its minimum of steps
+    JobSpec fitted = fitted("", largest);
 
     assertThat(TunedDefaults.atSite(fitted, largest).steps()).isBetween(512, 1_024);
     for (long size : List.of(largest, other)) {
@@ -87,20 +84,6 @@ class LargeSitePlanTest {
     assertThat(forecast.heard("slow", 11, 1_000, 60_000).orElseThrow())
         .contains(Durations.roughly(66_000), "at the pace of slow", "local.steps");
     assertThat(forecast.heard("fast", 500, 1_000, 60_000)).isEmpty();
-  }
-
-  @Property(tries = 40, seed = "116")
-  void underTheProseRuleATinySiteMovesTheModelAboutAsFarHoweverLargeAnotherIs(
-      @ForAll @IntRange(min = 4, max = 24) int bits) {
-    JobSpec fitted = fitted("defaults: 0.4.0", 1L << bits);
-    double steps = TunedDefaults.atSite(fitted, 14).steps() * (double) fitted.rounds();
-
-    assertThat(steps * ProseRule.rateFactor(fitted, 14, () -> false)).isBetween(64.0, 80.0);
-    assertThat(steps * ProseRule.rateFactor(fitted, 14, () -> true))
-        .as("two passes over prose")
-        .isBetween(13.999, 14.001);
-    assertThat(ProseRule.rateFactor(fitted, 1L << bits, () -> false)).isOne();
-    assertThat(examplesRead(fitted, 1L << bits)).isGreaterThanOrEqualTo(1L << bits);
   }
 
   @Property(tries = 40, seed = "131")

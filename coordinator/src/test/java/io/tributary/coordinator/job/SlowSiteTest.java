@@ -198,7 +198,7 @@ class SlowSiteTest {
 
   @Test
   void aRoundWithItsQuorumClosesAtAStatedDeadlineAndSaysWhatItLost() {
-    slow(TaskId.Kind.TRAIN, both().quorum(1).deadlineMillis(10 * MINUTE));
+    slow(TaskId.Kind.TRAIN, both().quorum(1).deadlineMillis(10 * MINUTE + 1));
 
     assertThat(completed().reason()).startsWith("the deadline of 10 min passed");
     assertThat(world.delays).isEmpty();
@@ -259,8 +259,8 @@ class SlowSiteTest {
   }
 
   @Test
-  void aStatedDeadlineThatEqualsTheDefaultIsKeptAndEachResumeHasAllAttempts() {
-    Slow slow = slow(TaskId.Kind.TRAIN, both().deadlineMillis(600_000L).maxAttempts(2));
+  void aStatedDeadlineIsKeptAndEachResumeHasAllAttempts() {
+    Slow slow = slow(TaskId.Kind.TRAIN, both().deadlineMillis(600_001L).maxAttempts(2));
 
     assertThat(world.play().reason())
         .startsWith(JobRow.STRANDED)
@@ -333,7 +333,7 @@ class SlowSiteTest {
   void statisticsThatRunOutOfTimeAreAskedForAgain() {
     deploy(
         JobSpec.fromYaml(
-            "{name: ages, objective: statistics, data: {columns: [age]}, round: {cohort: 2, evaluation-quorum: 1, evaluation-deadline-millis: 120000}}"));
+            "{name: ages, objective: statistics, data: {columns: [age]}, round: {cohort: 2, evaluation-quorum: 1, evaluation-deadline-millis: 120001}}"));
     Slow slow = new Slow(TaskId.Kind.EVALUATE);
     world.connect(slow);
 

@@ -320,16 +320,23 @@ final class World implements SiteGateway, Timer {
   }
 
   static JobSpec job(int rounds, RoundRules rules) {
-    return new JobSpec(
-        "test-job",
-        7L,
-        rounds,
-        null,
-        new ModelSpec(null, 256, 4, 1, 2, 8, 4),
-        null,
-        new LocalTraining(null, 0.1, null, null, null, null, 4, 1, null),
-        rules,
-        new UpdateRules(2.0, 1_000L, null));
+    return JobSpec.builder()
+        .name("test-job")
+        .seed(7L)
+        .rounds(rounds)
+        .model(
+            ModelSpec.builder()
+                .vocabularySize(256)
+                .width(4)
+                .layers(1)
+                .heads(2)
+                .feedForwardWidth(8)
+                .contextLength(4)
+                .build())
+        .local(LocalTraining.builder().learningRate(0.1).batchSize(4).epochs(1).build())
+        .round(rules)
+        .update(new UpdateRules(2.0, 1_000L, null))
+        .build();
   }
 
   int updateValues() {

@@ -63,7 +63,7 @@ class EvaluationMachineTest {
   void asksASiteAgainThatWasEjectedAndReadmittedMeanwhile() {
     take(new RoundEvent.Began(0, Rounds.sites(2)));
     take(new RoundEvent.Ejected(10, site(1), 1));
-    take(new RoundEvent.SiteDisconnected(10, site(1)));
+    take(new RoundEvent.SiteDisconnected(10, site(1), 0));
     take(new RoundEvent.SiteConnected(20, site(1)));
     assertThat(effects).containsExactly(new Offer(site(1), 1));
   }
@@ -209,7 +209,7 @@ class EvaluationMachineTest {
     int index = draw / 10;
     return switch (draw % 10) {
       case 0, 1 -> new RoundEvent.SiteConnected(now, site(index));
-      case 2, 3 -> new RoundEvent.SiteDisconnected(now, site(index));
+      case 2, 3 -> new RoundEvent.SiteDisconnected(now, site(index), 0);
       case 4 -> new RoundEvent.TaskAccepted(now, site(index), 1);
       case 5 ->
           now % 2 == 0

@@ -62,7 +62,7 @@ class HeldOutLossTest {
               reported,
               1,
               "",
-              List.of(new RoundRecord.SiteLoss("a", "reported", null, reported, 1L)));
+              List.of(new RoundRecord.SiteLoss("a", "reported", null, reported, 1L, null, null)));
       best.add(
           new RoundRecord(
               "a",
@@ -79,7 +79,10 @@ class HeldOutLossTest {
               0,
               0,
               0,
-              0));
+              0,
+              null,
+              null,
+              null));
     }
     assertThat(best.kept(true).orElseThrow().round()).isEqualTo(2);
     assertThat(best.kept(true).orElseThrow().heldOut().loss()).isEqualTo(loss);

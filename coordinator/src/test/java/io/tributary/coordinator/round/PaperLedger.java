@@ -6,6 +6,7 @@ import io.tributary.coordinator.round.RoundEffect.CloseAttempt;
 import io.tributary.coordinator.round.RoundEffect.OpenAttempt;
 import io.tributary.coordinator.round.RoundEffect.RefuseTask;
 import io.tributary.coordinator.round.RoundEffect.ReplaceTasks;
+import io.tributary.coordinator.round.SiteTask.Patience;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -149,7 +150,15 @@ final class PaperLedger {
           if (!(task.state() instanceof SiteState.Refused)) {
             mine.put(
                 site,
-                withRow(site, new SiteTask(task.attempt(), task.state(), OptionalLong.empty(), 0)));
+                withRow(
+                    site,
+                    new SiteTask(
+                        task.attempt(),
+                        task.state(),
+                        OptionalLong.empty(),
+                        0,
+                        Patience.FULL,
+                        false)));
           } else if (task.attempt() < attempt) {
             excluded.put(site, task);
           } else {

@@ -36,7 +36,7 @@ class RoundMachinePropertyTest {
       int attempt = Math.max(1, state.attempt() + attemptShift);
       return switch (kind) {
         case 0 -> new RoundEvent.SiteConnected(now, site(index));
-        case 1 -> new RoundEvent.SiteDisconnected(now, site(index));
+        case 1 -> new RoundEvent.SiteDisconnected(now, site(index), 0);
         case 2 -> new RoundEvent.TaskAccepted(now, site(index), attempt);
         case 3 ->
             now % 2 == 0

@@ -57,7 +57,7 @@ class RoundMachineTest {
     SortedSet<SiteName> free = Rounds.sites(3);
     play.effects(Offer.class).forEach(offer -> free.remove(offer.site()));
     SiteName ejected = play.effects(Offer.class).get(0).site();
-    play.take(new RoundEvent.SiteDisconnected(5_000, ejected));
+    play.take(new RoundEvent.SiteDisconnected(5_000, ejected, 0));
     play.take(new RoundEvent.Ejected(6_000, ejected, 1));
 
     assertThat(play.effects(Offer.class)).containsExactly(new Offer(free.first(), 1));
@@ -76,7 +76,7 @@ class RoundMachineTest {
     Play replaced = new Play(plan(1, 1, 1, 3), 2);
     SiteName ejected = replaced.effects(Offer.class).get(0).site();
     replaced.take(new RoundEvent.Ejected(0, ejected, 1));
-    replaced.take(new RoundEvent.SiteDisconnected(0, ejected));
+    replaced.take(new RoundEvent.SiteDisconnected(0, ejected, 0));
     replaced.take(new RoundEvent.SiteConnected(0, ejected));
     assertThat(replaced.effects(Offer.class)).as("another works for it").isEmpty();
     assertThat(replaced.effects(Conclude.class))
@@ -215,7 +215,8 @@ class RoundMachineTest {
   void afterADeadlineItAsksOthersThanThoseItWaitedFor() {
     Play play = new Play(plan(4, 4, 4, 3), 8);
     Set<SiteName> slow = Set.copyOf(play.state.tasks().keySet());
-    play.take(new RoundEvent.SiteDisconnected(Rounds.DEADLINE_MILLIS - 1, slow.iterator().next()));
+    play.take(
+        new RoundEvent.SiteDisconnected(Rounds.DEADLINE_MILLIS - 1, slow.iterator().next(), 0));
     play.after(Rounds.DEADLINE_MILLIS);
     assertThat(play.effects(RoundEffect.Overdue.class))
         .containsExactly(new RoundEffect.Overdue(slow));

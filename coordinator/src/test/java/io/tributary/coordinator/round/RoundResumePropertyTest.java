@@ -190,7 +190,7 @@ class RoundResumePropertyTest {
         }
         case 1 -> {
           connected.remove(site);
-          take(new RoundEvent.SiteDisconnected(now, site), draw.cut());
+          take(new RoundEvent.SiteDisconnected(now, site, 0), draw.cut());
         }
         case 2 -> {
           if (now % 2 == 0) {

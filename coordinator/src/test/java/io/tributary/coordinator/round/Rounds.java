@@ -112,7 +112,7 @@ final class Rounds {
     }
 
     Play disconnected(int index) {
-      return take(new RoundEvent.SiteDisconnected(now, site(index)));
+      return take(new RoundEvent.SiteDisconnected(now, site(index), 0));
     }
 
     Play connected(int index) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tributary.common.tls.SiteName;
+import io.tributary.coordinator.round.SiteTask.Patience;
 import java.util.HashMap;
 import java.util.List;
 import java.util.OptionalLong;
@@ -30,7 +31,13 @@ class SiteTasksTest {
             new SiteState.Folded(Rounds.receipt(1)),
             new SiteState.Refused("no"));
     SiteTask task =
-        new SiteTask(1, states.get(random.nextInt(states.size())), OptionalLong.empty(), 0);
+        new SiteTask(
+            1,
+            states.get(random.nextInt(states.size())),
+            OptionalLong.empty(),
+            0,
+            Patience.FULL,
+            false);
     return random.nextInt(3) == 0 ? task.lostAt(random.nextInt(100)) : task;
   }
 

@@ -37,6 +37,8 @@ class LedgerRoundJournalTest {
             2,
             3.5,
             0.5,
+            null,
+            null,
             null);
     ledger.addRecord(RUN_ID, round, 1, Json.of(record));
     return record;
@@ -61,10 +63,7 @@ class LedgerRoundJournalTest {
     journal.accept(record(2, "why"));
     assertCopyIsTheLedger(2);
     assertThat(Files.readAllLines(file()))
-        .allMatch(
-            line ->
-                line.startsWith("{\"job\":\"sample\",\"run\":\"sample\",\"round\":")
-                    && line.endsWith("}"))
+        .allMatch(line -> line.startsWith("{\"job\":\"sample\",\"round\":") && line.endsWith("}"))
         .noneMatch(line -> line.contains("null"));
   }
 

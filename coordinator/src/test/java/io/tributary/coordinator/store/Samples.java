@@ -41,16 +41,23 @@ import java.util.stream.Collectors;
 /** A small job and updates for it. */
 final class Samples {
   static final JobSpec JOB =
-      new JobSpec(
-          "sample",
-          3L,
-          2,
-          null,
-          new ModelSpec(null, 256, 4, 1, 2, 8, 4),
-          null,
-          new LocalTraining(null, 0.1, null, null, null, null, 4, 1, null),
-          new RoundRules(2, 1.0, 1, null, null, null, null, null),
-          new UpdateRules(2.0, 1_000L, null));
+      JobSpec.builder()
+          .name("sample")
+          .seed(3L)
+          .rounds(2)
+          .model(
+              ModelSpec.builder()
+                  .vocabularySize(256)
+                  .width(4)
+                  .layers(1)
+                  .heads(2)
+                  .feedForwardWidth(8)
+                  .contextLength(4)
+                  .build())
+          .local(LocalTraining.builder().learningRate(0.1).batchSize(4).epochs(1).build())
+          .round(new RoundRules(2, 1.0, 1, null, null, null, null, null))
+          .update(new UpdateRules(2.0, 1_000L, null))
+          .build();
 
   private Samples() {}
 

@@ -22,7 +22,15 @@ final class BenchJobs {
         .name("bench")
         .seed(1L)
         .rounds(1)
-        .model(new ModelSpec(null, 256, WIDTH, layers, 8, FEED_FORWARD_WIDTH, CONTEXT))
+        .model(
+            ModelSpec.builder()
+                .vocabularySize(256)
+                .width(WIDTH)
+                .layers(layers)
+                .heads(8)
+                .feedForwardWidth(FEED_FORWARD_WIDTH)
+                .contextLength(CONTEXT)
+                .build())
         .local(LocalTraining.builder().learningRate(0.1).batchSize(1).steps(1).build())
         .round(
             new RoundRules(

@@ -60,7 +60,15 @@ public record Schedule(
   private static final List<Survival> SURVIVALS = List.of(Survival.values());
 
   /** About 700 parameters: a few chunks of a KiB. */
-  private static final ModelSpec MODEL = new ModelSpec(null, 256, 2, 1, 1, 2, 4);
+  private static final ModelSpec MODEL =
+      ModelSpec.builder()
+          .vocabularySize(256)
+          .width(2)
+          .layers(1)
+          .heads(1)
+          .feedForwardWidth(2)
+          .contextLength(4)
+          .build();
 
   /** Moments of a coordinator come first. */
   private static final CrashMoment FIRST_OF_SITE = CrashMoment.KEY_MADE;
@@ -127,16 +135,15 @@ public record Schedule(
 
   /** A job like those that are drawn. */
   public static JobSpec job(long seed, int rounds, RoundRules rules) {
-    return new JobSpec(
-        "faults",
-        seed,
-        rounds,
-        null,
-        MODEL,
-        null,
-        LocalTraining.builder().learningRate(0.1).batchSize(4).epochs(1).build(),
-        rules,
-        new UpdateRules(2.0, 1_000L, null));
+    return JobSpec.builder()
+        .name("faults")
+        .seed(seed)
+        .rounds(rounds)
+        .model(MODEL)
+        .local(LocalTraining.builder().learningRate(0.1).batchSize(4).epochs(1).build())
+        .round(rules)
+        .update(new UpdateRules(2.0, 1_000L, null))
+        .build();
   }
 
   /** For people: one line for the scenario, one for each fault. */
@@ -223,7 +230,8 @@ public record Schedule(
             Kinds.with(
                     job,
                     "privacy",
-                    new PrivacyRules(null, null, null, true, random.nextInt(4) == 0 ? null : named))
+                    new PrivacyRules(
+                        null, null, null, true, random.nextInt(4) == 0 ? null : named, null, null))
                 .with(
                     job.seed(),
                     rounds,

@@ -90,6 +90,7 @@ final class SimulatedCoordinator extends SimulatedHost {
                 new SplittableRandom(world.events.random().nextLong()),
                 world.masks.map(SiteVerifier.class::cast),
                 Optional.empty(),
+                Optional.empty(),
                 Optional.empty()));
     core = started;
     var unusedFailure = started.failed().thenAccept(cause -> failed(life, unwrapped(cause)));

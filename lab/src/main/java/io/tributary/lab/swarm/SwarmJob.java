@@ -68,7 +68,14 @@ public final class SwarmJob {
       contextLess1 = SMALL_CONTEXT - 1;
     }
     int inner = (int) ((rest - contextLess1 * width) / modulus);
-    return new ModelSpec(null, VOCABULARY, (int) width, 1, 1, inner, (int) contextLess1 + 1);
+    return ModelSpec.builder()
+        .vocabularySize(VOCABULARY)
+        .width((int) width)
+        .layers(1)
+        .heads(1)
+        .feedForwardWidth(inner)
+        .contextLength((int) contextLess1 + 1)
+        .build();
   }
 
   private static long fixed(long width) {

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tributary.common.model.TransformerConfig;
-import io.tributary.training.bench.DecodingBenchmark;
 import org.junit.jupiter.api.Test;
 
 class DecodingBenchmarkTest {

@@ -102,7 +102,7 @@ class SimulationTest {
     RoundRules.Builder rules = RoundRules.builder().cohort(2);
 
     assertThat(withSlowSite(rules).violation()).isEmpty();
-    assertThat(withSlowSite(rules.deadlineMillis(600_000L)).violation().map(Violation::promise))
+    assertThat(withSlowSite(rules.deadlineMillis(600_001L)).violation().map(Violation::promise))
         .contains(Violation.Promise.SLOW_WORK_COUNTS);
   }
 

@@ -2,7 +2,7 @@ package io.tributary.lab.hosts;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.InputStream;
+import io.tributary.training.hub.Hub;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -26,12 +26,12 @@ class ServiceSpeedIT {
   @Test
   void measuresTheFirstAnswerAndAWarmOne(@TempDir Path directory) throws Exception {
     UsersMachine machine = new UsersMachine(directory);
-    List<String> peersFiles = List.of("all-minilm-l6-v2.onnx", "all-minilm-l6-v2-tokenizer.json");
-    for (String name : peersFiles) {
-      try (InputStream in = getClass().getResourceAsStream("/" + name)) {
-        Files.copy(in, directory.resolve(name));
-      }
-    }
+    List<String> peersFiles = List.of("onnx/model.onnx", "tokenizer.json");
+    Files.createSymbolicLink(
+        directory.resolve("peer"),
+        Hub.fromEnvironment()
+            .fetchFiles(
+                "Xenova/all-MiniLM-L6-v2", "751bff37182d3f1213fa05d7196b954e230abad9", peersFiles));
     machine.sh(
         """
         dist='%s'
@@ -50,7 +50,7 @@ class ServiceSpeedIT {
                         .formatted(
                             classPath(),
                             TimedAnswers.class.getName(),
-                            side == 0 ? "deployed" : String.join(" ", peersFiles)))
+                            side == 0 ? "deployed" : "peer/" + String.join(" peer/", peersFiles)))
                 .strip()
                 .split(" ", -1);
         assertThat(millis).hasSize(2);

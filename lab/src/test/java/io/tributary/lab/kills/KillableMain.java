@@ -9,6 +9,7 @@ import io.tributary.client.SiteConfig;
 import io.tributary.client.SiteTrainers;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.receipts.CertifiedVerifier;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.CoordinatorProcess;
@@ -65,8 +66,11 @@ public final class KillableMain {
                         site.data().holdsTable() ? SiteTrainers.open(site) : new SteadyTrainer(),
                     WireLimits.DEFAULT,
                     clock,
+                    0,
                     30_000,
                     SessionBounds.DEFAULT,
+                    AgentOptions.standard().software(),
+                    CertifiedVerifier::new,
                     crash));
         Runtime.getRuntime().addShutdownHook(new Thread(agent::close));
         AgentEnding ending = agent.run();

@@ -108,23 +108,17 @@ public sealed interface Corpus {
    * A job of this model and data in which all sites train in every round, and nothing bounds them.
    */
   default JobSpec job(long seed, int rounds, int sites, LocalTraining local) {
-    return new JobSpec(
-        "attacked",
-        seed,
-        rounds,
-        null,
-        job().model(),
-        Kinds.with(job().data(), "held-out-share", 0.5),
-        local,
-        new RoundRules(sites, null, null, null, null, null, null, null),
-        new UpdateRules(64.0, 256L, null),
-        AggregationRules.UNBOUNDED,
-        null,
-        null,
-        null,
-        null,
-        null,
-        null);
+    return JobSpec.builder()
+        .name("attacked")
+        .seed(seed)
+        .rounds(rounds)
+        .model(job().model())
+        .data(Kinds.with(job().data(), "held-out-share", 0.5))
+        .local(local)
+        .round(new RoundRules(sites, null, null, null, null, null, null, null))
+        .update(new UpdateRules(64.0, 256L, null))
+        .aggregation(AggregationRules.UNBOUNDED)
+        .build();
   }
 
   /**

@@ -81,16 +81,14 @@ public final class EpsilonAudit {
   /** Draws canaries of so many values for a job that protects records. */
   public EpsilonAudit(JobSpec job, int values, RandomGenerator random) {
     LocalTraining plain =
-        new LocalTraining(
-            LocalTraining.Optimizer.SGD,
-            1.0,
-            null,
-            null,
-            0.0,
-            null,
-            (int) Math.max(1, Math.round(CANARIES * JointSteps.drawnRate(job, CANARIES))),
-            null,
-            job.local().steps());
+        LocalTraining.builder()
+            .optimizer(LocalTraining.Optimizer.SGD)
+            .learningRate(1.0)
+            .weightDecay(0.0)
+            .batchSize(
+                (int) Math.max(1, Math.round(CANARIES * JointSteps.drawnRate(job, CANARIES))))
+            .steps(job.local().steps())
+            .build();
     this.joint = JointSteps.areIn(job);
     this.job = job.withLocal(plain); // so that each step shows its sum
     this.layout = Layout.builder().add("sum", new Initializer.Zeros(), values).build();

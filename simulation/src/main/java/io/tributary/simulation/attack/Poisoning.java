@@ -126,8 +126,13 @@ public record Poisoning(int attackers, double factor, long weight) {
         rounds,
         sites,
         corpus instanceof Corpus.Rows
-            ? new LocalTraining(
-                LocalTraining.Optimizer.SGD, 0.3, null, null, 0.0, null, 20, null, 10)
+            ? LocalTraining.builder()
+                .optimizer(LocalTraining.Optimizer.SGD)
+                .learningRate(0.3)
+                .weightDecay(0.0)
+                .batchSize(20)
+                .steps(10)
+                .build()
             : LocalTraining.ofSteps(0.01, 20, 5));
   }
 
@@ -186,7 +191,7 @@ public record Poisoning(int attackers, double factor, long weight) {
         switch (kind) {
           case LIAR ->
               new Liars(attackers, factor, weight == 0 ? job.update().maxWeight() : weight);
-          case BACKDOOR -> new Liars(attackers, (double) sites.size() / Math.max(1, attackers));
+          case BACKDOOR -> new Liars(attackers, (double) sites.size() / Math.max(1, attackers), 0);
           default -> Liars.NONE;
         };
     SimulationResult result =

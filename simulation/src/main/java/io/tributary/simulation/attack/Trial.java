@@ -145,16 +145,14 @@ public final class Trial {
   private LocalTraining local() {
     return switch (question) {
       case RECORD, LABELS ->
-          new LocalTraining(
-              LocalTraining.Optimizer.SGD,
-              0.1,
-              null,
-              null,
-              0.0,
-              Double.POSITIVE_INFINITY,
-              each,
-              null,
-              1);
+          LocalTraining.builder()
+              .optimizer(LocalTraining.Optimizer.SGD)
+              .learningRate(0.1)
+              .weightDecay(0.0)
+              .gradientClippingNorm(Double.POSITIVE_INFINITY)
+              .batchSize(each)
+              .steps(1)
+              .build();
       case WORDS -> LocalTraining.ofSteps(0.01, each, 1);
       // The rate that suits a new model would wreck a pretrained one.
       case MEMBERSHIP ->

@@ -15,7 +15,6 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
-import io.tributary.common.job.TaskJobs;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.FloatFile;
 import io.tributary.common.store.Json;
@@ -118,7 +117,16 @@ public final class CustomRounds implements FoldHook, SiteChooser {
                   Scores.class)
               : null;
       return new RoundRecord.HeldOut(
-          loss, loss * examples, examples, "on the test data", List.of(), scores, null);
+          loss,
+          loss * examples,
+          examples,
+          "on the test data",
+          List.of(),
+          scores,
+          null,
+          null,
+          null,
+          null);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -228,13 +236,7 @@ public final class CustomRounds implements FoldHook, SiteChooser {
       }
       calls.put(String.valueOf(described.size()), values.array());
       described.add(
-          Map.of(
-              "site",
-              row.site().value(),
-              "examples",
-              row.weight(),
-              "metrics",
-              TaskJobs.newMetrics(row.metrics())));
+          Map.of("site", row.site().value(), "examples", row.weight(), "metrics", row.metrics()));
     }
     return described;
   }

@@ -4,10 +4,11 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.client.SitePolicy;
 import io.tributary.client.internal.consent.PolicyChecks;
+import io.tributary.client.internal.consent.ToldLimits;
 import io.tributary.client.internal.task.CheckAnswers;
 import io.tributary.client.train.internal.data.PooledRows;
+import io.tributary.common.algorithm.Custom;
 import io.tributary.common.base.BalancedRounds;
-import io.tributary.common.base.ProseRule;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.ConfigReader;
@@ -21,6 +22,7 @@ import io.tributary.common.program.Trait;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.usage.Require;
 import io.tributary.common.wire.v1.CheckAnswer;
+import io.tributary.coordinator.JobReader;
 import io.tributary.coordinator.internal.planning.Answers;
 import io.tributary.coordinator.internal.planning.Facts;
 import io.tributary.coordinator.internal.planning.Plan;
@@ -28,6 +30,7 @@ import io.tributary.coordinator.internal.planning.Planner;
 import io.tributary.coordinator.internal.planning.SiteAnswer;
 import io.tributary.coordinator.internal.planning.Willingness;
 import io.tributary.coordinator.round.Attendance;
+import io.tributary.coordinator.store.StoredPlans;
 import io.tributary.simulation.virtual.FittedContext;
 import io.tributary.simulation.virtual.NamedSites;
 import io.tributary.simulation.virtual.OutDirectory;
@@ -39,7 +42,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -51,8 +53,8 @@ import java.util.TreeMap;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
 
 /** Has the coordinator's {@link Planner} plan a job for a scenario's sites. */
 record ScenarioPlan(
@@ -68,20 +70,64 @@ record ScenarioPlan(
 
   /**
    * Sites that stand for real ones have the default policy. If real sites would not run the job, it
-   * runs without, as it did in earlier releases.
+   * runs without.
    *
-   * @param begun the job of a fine-tuning run that goes on
+   * @param begun the job that the directory holds. If the scenario means it, it goes on unchanged
    */
-  Planned of(Submission written, Optional<JobSpec> begun, int workers) throws IOException {
+  Planned of(Submission written, Optional<Submission> begun, int workers) throws IOException {
+    Submission job = fitted(written);
+    StatedJob stated = written.stated().orElseThrow();
+    Optional<JobSpec> stored = begun.filter(run -> goesOn(job, run)).map(Submission::job);
+    if (stored.isPresent()) {
+      Path home = out.resolve("coordinator");
+      String run = JobReader.of(home).job(stored.get().name()).job().runId();
+      SiteTerms terms = planned(Submission.of(stored.get()), stored.get(), true).terms();
+      return told(
+          stored.get(),
+          new SiteTerms(
+              terms.asked(), terms.policy(), terms.declining(), new StoredPlans(home).notes(run)));
+    }
+    JobSpec longer =
+        FittedContext.applies(job.job(), stated)
+            ? dealt.fitContext(job.job(), workers, out)
+            : job.job();
+    Planned plan = planned(job, longer, false);
+    return new Planned(withFunctions(plan.job(), stated), plan.terms());
+  }
+
+  private JobSpec withFunctions(JobSpec job, StatedJob stated) {
+    return scenario.functions == null ? job : scenario.functions.into(job, stated);
+  }
+
+  /** The scenario's options and functions count as stated, and so does leaving one out. */
+  private boolean goesOn(Submission job, Submission begun) {
+    JobSpec wanted = withFunctions(job.job(), job.stated().orElseThrow());
+    JobSpec stored = begun.job();
+    boolean custom =
+        Stream.of(wanted, stored).anyMatch(each -> Custom.isIn(each.aggregation(), each.server()));
+    return job.goesOnWith(begun)
+        && wanted.seed().equals(stored.seed())
+        && (!job.stated().orElseThrow().states("rounds") || wanted.rounds().equals(stored.rounds()))
+        && wanted.round().cohort().equals(stored.round().cohort())
+        && (job.openKeys().contains(Submission.QUORUM)
+            || wanted.round().quorum().equals(stored.round().quorum()))
+        && (!custom
+            || (wanted.aggregation().equals(stored.aggregation())
+                && wanted.server().equals(stored.server())))
+        && job.stated()
+            .map(StatedJob::impliedHead)
+            .equals(begun.stated().or(job::stated).map(StatedJob::impliedHead));
+  }
+
+  /**
+   * @param longer the job with the context that fits the data, for sites without a policy
+   */
+  private Planned planned(Submission job, JobSpec longer, boolean begun) throws IOException {
     boolean ownTrainer = scenario.trainer != null || scenario.network != null;
     Require.that(
         !ownTrainer || scenario.policy == null || scenario.policy.equals(SiteTerms.NO_POLICY),
         "--policy does not go with --trainer or --network: leave it out");
-    Submission job = fitted(written);
-    JobSpec longer =
-        FittedContext.applies(job.job(), job.stated().orElseThrow())
-            ? dealt.fitContext(job.job(), workers, out)
-            : job.job();
+
     String asked = scenario.policy;
     if (asked == null || asked.equals(SiteTerms.NO_POLICY)) {
       boolean standIn = scenario.sites == null && !ownTrainer;
@@ -89,7 +135,7 @@ record ScenarioPlan(
           standIn && OutDirectory.beganWithoutPolicy(out, data.name(false), data.sites());
       if (older && asked == null) {
         listener.warning(
-            "this run began without a policy, as runs of earlier releases do, so real sites may give another result. To simulate theirs, name a new --out");
+            "this run began without a policy, so real sites may give another result. To simulate theirs, name a new --out");
       }
       asked = standIn && !older ? Objects.requireNonNullElse(asked, DEFAULT) : null;
     }
@@ -102,6 +148,7 @@ record ScenarioPlan(
       Plan.Decided plan =
           plan(
               job,
+              policy,
               (each, site) ->
                   CheckAnswers.simulated(
                       site.getKey(),
@@ -115,38 +162,26 @@ record ScenarioPlan(
               : Optional.of(tooFewSites(plan.outline()));
       if (refusal.isEmpty()) {
         FittedContext.warning(job.job(), longer, false).ifPresent(warn);
-        return told(plan.outline(), job.job(), asked, SiteTerms.inRounds(policy));
+        return told(plan.outline(), job.job(), asked, SiteTerms.inRounds(policy), begun);
       }
       refused(job.job(), "real sites would not run this job: " + refusal.get());
     }
     FittedContext.warning(job.job(), longer, true).ifPresent(listener::warning);
-    return withoutPolicy(
-        longer.equals(job.job()) ? job : job.mapped(each -> FittedContext.like(longer, each)),
-        begun,
-        asked);
+    return withoutPolicy(job.with(longer), begun, asked);
   }
 
-  /** Such sites accept everything, so only their sizes and their kind of texts count. */
-  private Planned withoutPolicy(Submission all, Optional<JobSpec> begun, @Nullable String asked) {
-    Optional<Submission> prose = all.forProse().filter(any -> ProseRule.appliesTo(all.job()));
-    Submission job =
-        new Submission(
-            all.job(), prose.map(Submission::job).stream().toList(), Set.of(), all.stated());
+  /** Such sites accept everything, so only their sizes count. */
+  private Planned withoutPolicy(Submission all, boolean begun, @Nullable String asked) {
+    Submission job = new Submission(all.job(), Set.of(), all.stated());
     SitePolicy none = SiteTerms.NONE.policy();
-    if (begun.isPresent() || !Planner.mayChange(job)) {
-      JobSpec kept = begun.orElse(job.job());
-      Optional<Submission> onProse = prose.filter(any -> !BalancedRounds.areIn(kept));
-      onProse.ifPresent(
-          any ->
-              listener.note(
-                  PlanNote.of(PlanNote.Kind.PROSE, List.of(), List.of(), null, null).text()));
-      return new Planned(
-          onProse.orElse(job).sizedAs(kept).job(), new SiteTerms(asked, none, Set.of(), List.of()));
+    if (!job.hasOpenRounds() && !job.hasOpenSteps() && !job.hasOpenRate()) {
+      return new Planned(job.job(), new SiteTerms(asked, none, Set.of(), List.of()));
     }
     Map<SiteName, CheckAnswer> answers = new HashMap<>();
     return told(
         plan(
                 job,
+                none,
                 (each, site) ->
                     answers.computeIfAbsent(
                         site.getKey(),
@@ -154,11 +189,13 @@ record ScenarioPlan(
             .outline(),
         job.job(),
         asked,
-        none);
+        none,
+        begun);
   }
 
   private Plan.Decided plan(
       Submission job,
+      SitePolicy policy,
       BiFunction<JobSpec, Map.Entry<SiteName, SimulatedData.Site>, CheckAnswer> answer) {
     var sites =
         deal(job.job()).entrySet().stream()
@@ -167,7 +204,16 @@ record ScenarioPlan(
     return Planner.planNow(
         Facts.Purpose.PREVIEW,
         job,
-        sites.stream().map(site -> site.getKey().value()).toList(),
+        sites.stream()
+            .map(
+                site ->
+                    new Facts.Site(
+                        site.getKey().value(),
+                        Facts.Presence.CONNECTED,
+                        "",
+                        Optional.empty(),
+                        Optional.of(ToldLimits.simulated(policy, job.job()))))
+            .toList(),
         asked -> {
           SortedMap<String, SiteAnswer> answers = new TreeMap<>();
           for (var site : sites) {
@@ -180,19 +226,26 @@ record ScenarioPlan(
         });
   }
 
+  private Planned told(JobSpec job, SiteTerms terms) {
+    terms
+        .notes()
+        .forEach(
+            note -> (note.warns() ? warn : (Consumer<String>) listener::note).accept(note.text()));
+    return new Planned(job, terms);
+  }
+
   private Planned told(
-      Plan.Outline plan, JobSpec before, @Nullable String asked, SitePolicy policy) {
+      Plan.Outline plan, JobSpec before, @Nullable String asked, SitePolicy policy, boolean begun) {
+    Set<String> declining = Set.copyOf(plan.answers().sites(answer -> !answer.mayAccept()));
+    if (begun) { // its notes are stored
+      return new Planned(before, new SiteTerms(asked, policy, declining, List.of()));
+    }
     // A simulation has the data, and counts for itself what a real site would not report.
     List<PlanNote> notes =
         plan.notes().stream()
             .filter(note -> note.kind() != PlanNote.Kind.CONVERSATIONS_UNCOUNTED)
             .toList();
-    notes.forEach(
-        note -> (note.warns() ? warn : (Consumer<String>) listener::note).accept(note.text()));
-    plan.alternatives()
-        .forEach(other -> listener.note(Plan.Alternative.advice(other.action(), other.keys())));
     JobSpec job = plan.job();
-    Set<String> declining = Set.copyOf(plan.answers().sites(answer -> !answer.mayAccept()));
     if (scenario.dropout > 0) { // its lower quorum stays
       job =
           job.with(
@@ -205,7 +258,10 @@ record ScenarioPlan(
                           job.masksUpdates() ? PrivacyRules.FEWEST_MEMBERS : 1,
                           Math.min(job.round().quorum(), before.round().quorum()))));
     }
-    return new Planned(job, new SiteTerms(asked, policy, declining, notes));
+    Planned planned = told(job, new SiteTerms(asked, policy, declining, notes));
+    plan.alternatives()
+        .forEach(other -> listener.note(Plan.Alternative.advice(other.action(), other.keys())));
+    return planned;
   }
 
   /** A real job finds this out by secure aggregation, and then fails. */
@@ -275,7 +331,7 @@ record ScenarioPlan(
         stated);
   }
 
-  /** Applies the scenario's options to the job, and to each fallback that can take them. */
+  /** Applies the scenario's options to the job. */
   private Submission fitted(Submission written) {
     JobSpec job = written.job();
     Require.range("--sites", data.sites(), 1, Partition.MAX_SITES);
@@ -286,17 +342,9 @@ record ScenarioPlan(
     }
     StatedJob stated = written.stated().orElseThrow();
     JobSpec first = fitted(NamedSites.among(job, names, warn), stated);
-    List<JobSpec> fallbacks = new ArrayList<>();
-    for (JobSpec fallback : written.fallbacks()) {
-      try {
-        fallbacks.add(fitted(NamedSites.among(fallback, names, toldAbove -> {}), stated));
-      } catch (UserErrorException e) {
-        LoggerFactory.getLogger(ScenarioPlan.class).debug("the options rule a fallback out", e);
-      }
-    }
+
     return new Submission(
         first,
-        fallbacks,
         scenario.cohort == null && scenario.quorum == null ? written.openKeys() : Set.of(),
         written.stated());
   }

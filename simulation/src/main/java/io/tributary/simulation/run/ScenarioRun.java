@@ -155,11 +155,10 @@ public final class ScenarioRun {
         "--test does not go with model.external: leave it out");
   }
 
-  /** The options that defaults depend on count as stated, except in a run of an earlier release. */
-  private Submission submission(StatedJob stated, Optional<Submission> begun, int sites) {
-    if ((stated.pretrained() != null
-            || (stated.states("data.features") && !stated.states("rounds")))
-        && begun.map(run -> run.stated().isPresent()).orElse(true)) {
+  /** The options that defaults depend on count as stated. */
+  private Submission submission(StatedJob stated, int sites) {
+    if (stated.pretrained() != null
+        || (stated.states("data.features") && !stated.states("rounds"))) {
       if (scenario.rounds != null) {
         stated =
             stated.edited(
@@ -176,8 +175,7 @@ public final class ScenarioRun {
         stated,
         () -> sites,
         resolved ->
-            startOf(resolved).map(weights -> new ModelDirectory(weights).description().config()),
-        begun);
+            startOf(resolved).map(weights -> new ModelDirectory(weights).description().config()));
   }
 
   private SimulationOptions resolve(
@@ -187,10 +185,10 @@ public final class ScenarioRun {
     StatedJob keys = StatedJobs.read(job);
     Optional<Submission> begun =
         BegunJobs.like(keys, () -> JobReader.of(out.resolve("coordinator")));
-    Submission submission = submission(keys, begun, sites);
+    Submission submission = submission(keys, sites);
     if (submission.job().data().features() != null && scenario.initialWeights != null) {
       ModelConfig start = new ModelDirectory(scenario.initialWeights).description().config();
-      submission = submission.mapped(each -> SiteValues.asIn(start, each));
+      submission = submission.with(SiteValues.asIn(start, submission.job()));
     }
     written = submission.stated();
     JobSpec stated = submission.job();
@@ -200,12 +198,10 @@ public final class ScenarioRun {
     SimulatedData dealt = rows == null ? data.runningText() : rows;
     ScenarioPlan.Planned plan =
         new ScenarioPlan(scenario, data, dealt, out, listener, this::warn)
-            .of(submission, begun.map(Submission::job), workers == null ? 1 : workers);
+            .of(submission, begun, workers == null ? 1 : workers);
     JobSpec fitted = plan.job();
     return new SimulationOptions(
-        scenario.functions == null
-            ? fitted
-            : scenario.functions.into(fitted, written.orElseThrow()),
+        fitted,
         dealt,
         data.name(rows == null),
         sites,

@@ -6,7 +6,6 @@ import io.tributary.client.data.DataFiles;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.older.StatedTimes;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Sha256;
@@ -122,7 +121,8 @@ public final class Study {
         JobSpec spec =
             JobFiles.fromYaml(yaml, job.toAbsolutePath().getParent(), job.toString(), sites);
         String digest =
-            Sha256.hex((withoutMarks(spec) + how + scenario.folders(spec)).getBytes(UTF_8));
+            Sha256.hex(
+                (new String(spec.toJson(), UTF_8) + how + scenario.folders(spec)).getBytes(UTF_8));
         String words = setting.name().toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9.]+", "-");
         String name =
             "%s-seed%d-%s.yaml"
@@ -276,12 +276,5 @@ public final class Study {
     sheet.add(Trials.everyRun(all));
     var unusedFiles = new Sheet(sheet).write(folder.resolve("report.html"), true, Map.of());
     return facts;
-  }
-
-  /**
-   * The marks of stated times mean nothing in a simulation, and earlier releases' runs lack them.
-   */
-  private static String withoutMarks(JobSpec job) {
-    return new String(StatedTimes.unmarked(job).toJson(), UTF_8);
   }
 }

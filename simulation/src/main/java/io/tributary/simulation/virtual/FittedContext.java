@@ -56,10 +56,6 @@ public final class FittedContext {
     return length <= length(job) ? job : withLength(job, length);
   }
 
-  public static JobSpec like(JobSpec longer, JobSpec job) {
-    return withLength(job, length(longer));
-  }
-
   /** Says what the texts need, in a run that takes the longer context or that keeps the default. */
   public static Optional<String> warning(JobSpec job, JobSpec longer, boolean taken) {
     String effect =

@@ -34,11 +34,6 @@ public record Liars(int sites, double factor, long weight) {
     }
   }
 
-  /** Lies about the update alone. */
-  public Liars(int sites, double factor) {
-    this(sites, factor, 0);
-  }
-
   /** What a lying site says of its data. */
   LocalPlan claim(LocalPlan plan) {
     return weight == 0 ? plan : new LocalPlan(weight, plan.steps(), plan.evaluationExamples());

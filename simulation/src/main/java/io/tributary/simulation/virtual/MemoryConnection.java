@@ -20,7 +20,6 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 
 /**
  * One end of a virtual client's connection: what it sends is an event of the other end, at the same
@@ -228,10 +227,5 @@ final class MemoryConnection implements WireConnection {
   @Override
   public long bytesSent() {
     return sent;
-  }
-
-  @Override
-  public Executor executor() {
-    return time;
   }
 }

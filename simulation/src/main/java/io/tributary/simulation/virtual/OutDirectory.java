@@ -6,9 +6,9 @@ import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.TaskJobs;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Json;
+import io.tributary.coordinator.JobReader;
 import io.tributary.simulation.custom.ServerFunctions;
 import io.tributary.training.backend.BackendKind;
 import io.tributary.training.engine.Precision;
@@ -39,7 +39,7 @@ public final class OutDirectory {
   private static final String IDENTITY = "simulation.json";
   private static final int FIRST_FORMAT = 1;
 
-  /** Only runs that deal by targets have it, so earlier releases still resume all others. */
+  /** Only runs that deal by targets have it. */
   private static final int TARGETS_FORMAT = 2;
 
   /** Only runs that name their sites' policy have it. */
@@ -84,11 +84,8 @@ public final class OutDirectory {
             "--out %s has format %s, but this program knows formats up to %s: use the newer program that wrote it. Nothing was changed"
                 .formatted(path, found.get("format"), FORMAT));
       }
-      byte[] stored = Json.MAPPER.writeValueAsBytes(found.path("job"));
-      if (found.has("job") && !found.get("job").equals(wanted.get("job"))) {
-        found.set("job", Json.MAPPER.readTree(JobSpec.fromJson(stored).toJson()));
-        wanted.set(
-            "job", Json.MAPPER.readTree(TaskJobs.continuing(stored, options.job()).toJson()));
+      if (holdsJob(path, options.job())) { // the ledger's reader knows the job's stored forms
+        found.set("job", wanted.get("job"));
       }
       if (found.has(POLICY) != wanted.has(POLICY)) { // the formats then differ only because of that
         Stream.of(found, wanted).forEach(run -> run.remove(List.of("format", DEALING)));
@@ -100,6 +97,14 @@ public final class OutDirectory {
       DurableFiles.write(file, Json.MAPPER.writeValueAsBytes(wanted));
     }
     return new OutDirectory(path);
+  }
+
+  private static boolean holdsJob(Path out, JobSpec job) {
+    try {
+      return JobReader.of(out.resolve("coordinator")).spec(job.name()).equals(job);
+    } catch (UserErrorException notSubmittedYet) {
+      return false;
+    }
   }
 
   /** A new run of a study follows those that have begun, or its table would mix two partitions. */

@@ -1,6 +1,5 @@
 package io.tributary.simulation.virtual;
 
-import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.job.Scores;
 import io.tributary.common.scores.RightAnswers;
@@ -37,7 +36,7 @@ public record RoundLine(
     int dropped,
     int late,
     int refused,
-    @JsonAlias("heldOutNatsPerByte") Double heldOutLoss,
+    Double heldOutLoss,
     long heldOutBytes,
     double virtualSeconds,
     Double wallSeconds,

@@ -45,7 +45,7 @@ final class RoundTables {
   private static final String TRAINING = "trainingSeconds";
 
   private final List<String> columns = new ArrayList<>(COLUMNS);
-  private final List<Measure> more = new ArrayList<>(); // the scores that have no older column
+  private final List<Measure> more = new ArrayList<>(); // the measures that no column above has
   private final JobSpec job;
   private final Path csv;
   private final Path jsonLines;
@@ -71,8 +71,6 @@ final class RoundTables {
     tables.columns.addAll(scored ? SCORES : List.of());
     tables.columns.addAll(
         job.readsAnnotations() ? List.of("f1", "precision", "recall", "pearson") : List.of());
-    tables.columns.add(
-        "heldOutNatsPerByte"); // heldOutLoss by its old name, last so that no column moves
 
     for (Measure measure : Measure.of(job)) {
       if (measure != Measure.LOSS && !tables.columns.contains(column(measure))) {

@@ -43,7 +43,8 @@ public final class SimulatedValidation {
             null,
             false,
             training.precision(),
-            null);
+            null,
+            SiteTerms.NONE);
     var unusedSummary = Simulation.run(options, SimulationListener.SILENT);
     return JobReader.of(options.out().resolve("coordinator")).job(options.job().name());
   }

@@ -50,7 +50,8 @@ import io.tributary.coordinator.ledger.SqliteLedger;
 import io.tributary.coordinator.ledger.UploadRow;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.store.ImportedModels;
-import io.tributary.coordinator.store.StoredFallbacks;
+import io.tributary.coordinator.store.SpoolEncryption;
+import io.tributary.coordinator.store.StoredPlans;
 import io.tributary.simulation.custom.CustomRounds;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -339,12 +340,11 @@ public final class Simulation {
   private SimulationResult play(
       CoordinatorCore core, Time time, VirtualFleet fleet, WorkerPool workers) {
     core.start();
-    var submitted =
-        ((ServedJobs) core.jobs()).submitOrGoOn(new Submission(job, List.of(), Set.of(), stated));
+    var submitted = ((ServedJobs) core.jobs()).submitOrGoOn(new Submission(job, Set.of(), stated));
     CompletableFuture<JobSummary> ended =
         submitted.thenCompose(
             view -> {
-              new StoredFallbacks(options.out().resolve("coordinator"))
+              new StoredPlans(options.out().resolve("coordinator"))
                   .keepNotes(view.runId(), options.terms().notes());
               return core.jobs().ended(job.name());
             });
@@ -392,6 +392,7 @@ public final class Simulation {
         1,
         standard.maxQueuedJobs(),
         options.keepSpools(),
+        SpoolEncryption.NONE,
         standard.discardDamaged(),
         () -> {
           try {

@@ -52,44 +52,6 @@ public record SimulationOptions(
     ServerFunctions functions,
     SiteTerms terms) {
 
-  /** For sites without a policy. */
-  public SimulationOptions(
-      JobSpec job,
-      SimulatedData data,
-      String dataName,
-      int sites,
-      Partition partition,
-      double dropout,
-      int workers,
-      int threadsPerWorker,
-      Path out,
-      Liars liars,
-      boolean masks,
-      Path initialWeights,
-      TestSet test,
-      boolean keepSpools,
-      String precision,
-      ServerFunctions functions) {
-    this(
-        job,
-        data,
-        dataName,
-        sites,
-        partition,
-        dropout,
-        workers,
-        threadsPerWorker,
-        out,
-        liars,
-        masks,
-        initialWeights,
-        test,
-        keepSpools,
-        precision,
-        functions,
-        SiteTerms.NONE);
-  }
-
   /**
    * Sites that have their data, on one worker; the name tells one simulation's data from another's.
    */
@@ -111,7 +73,8 @@ public record SimulationOptions(
         null,
         false,
         Precision.AUTO.toString(),
-        null);
+        null,
+        SiteTerms.NONE);
   }
 
   /** Most workers. */

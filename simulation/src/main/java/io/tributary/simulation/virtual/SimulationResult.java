@@ -1,6 +1,5 @@
 package io.tributary.simulation.virtual;
 
-import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.ShownState;
@@ -49,8 +48,8 @@ public record SimulationResult(
     int cohort,
     int quorum,
     int workers,
-    @JsonAlias("initialNatsPerByte") Double initialLoss,
-    @JsonAlias("finalNatsPerByte") Double finalLoss,
+    Double initialLoss,
+    Double finalLoss,
     String modelDigest,
     long droppedSites,
     double wallSeconds,

@@ -9,7 +9,6 @@ import io.tributary.client.data.SiteData;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableColumns;
 import io.tributary.client.data.TableReading;
-import io.tributary.client.data.TextEncoding;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.NetworkTrainer;
@@ -228,16 +227,6 @@ public record TableRows(Table table, String siteColumn, ProgramFile network, Net
         words);
   }
 
-  /** A stored run names the default encoding utf-8, and must still be recognised. */
-  private static DataSource asStored(DataSource source) {
-    return Kinds.with(
-        source.encoding() == TextEncoding.AUTO
-            ? Kinds.with(source, "encoding", TextEncoding.UTF_8)
-            : source,
-        "path",
-        ".");
-  }
-
   /** The job's, or else the last column. */
   private String label(JobSpec job) {
     if (job.analysis() != null) {
@@ -332,7 +321,8 @@ public record TableRows(Table table, String siteColumn, ProgramFile network, Net
   @Override
   public String digest() throws IOException {
     StringBuilder all =
-        new StringBuilder(siteColumn + ConfigReader.toYaml(asStored(table.source())));
+        new StringBuilder(
+            siteColumn + ConfigReader.toYaml(Kinds.with(table.source(), "path", ".")));
     for (Path file : DataFiles.at(Path.of(table.source().path()))) {
       try (InputStream in = Files.newInputStream(file)) {
         all.append(file.getFileName()).append(Sha256.hex(in));

@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tributary.client.Approvals;
 import io.tributary.client.SitePolicy;
 import io.tributary.client.internal.consent.JobDifferences;
-import io.tributary.common.history.Histories;
-import io.tributary.common.history.TrainingJob;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.policy.FileDigests;
 import io.tributary.training.jobs.JobFiles;
@@ -94,19 +92,8 @@ class ApprovedFilesTest extends Consortium {
   }
 
   @Test
-  void aFileThatWasApprovedUnderAnEarlierReleaseRunsWithThoseDefaults() throws IOException {
-    JobSpec earlier = file("job", MODEL, "defaults: 0.2.0, round: {cohort: 4}");
-    approve(earlier, false);
-    begin("round: {cohort: 4}");
-    completes("job");
-    assertThat(row().spec()).isEqualTo(earlier);
-    assertThat(notes("job")).contains("takes earlier defaults for model.head.window");
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"", "defaults: 0.2.0"})
-  void aPinnedDigestCoversTheCohortAndHasOneCountOfRounds(String release) throws IOException {
-    String pin = FileDigests.of(file("job", MODEL, release));
+  void aPinnedDigestCoversTheCohortAndHasOneCountOfRounds() throws IOException {
+    String pin = FileDigests.of(file("job", MODEL, ""));
     policyOfD = SitePolicy.builder().jobs(List.of(pin)).maxRounds(1).build();
     begin("");
     completes("job");
@@ -130,30 +117,5 @@ class ApprovedFilesTest extends Consortium {
       assertThat(covering.contains(FileDigests.of(file("job", MODEL, privacy))))
           .isEqualTo(!privacy.equals(shared));
     }
-  }
-
-  @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  @Tag("heavy")
-  void aContinuedClassifierTakesTheMergedBaseThatAPolicyHasPinned(boolean byModel)
-      throws IOException {
-    policyOfD = SitePolicy.DEFAULT;
-    begin("");
-    completes("job");
-    JobSpec earlier = file("next", "from: runs/job/models", "defaults: 0.2.0, keep: last");
-    policyOfD =
-        (byModel
-                ? SitePolicy.builder().models(List.of(earlier.model().base().digest()))
-                : SitePolicy.builder().jobs(List.of(FileDigests.of(earlier))))
-            .build();
-    assertThat(earlier.model().base().digest()).isNotEqualTo(row().spec().model().base().digest());
-    start("d");
-    begin("next", "from: runs/job/models", "x, y, z", "keep: last");
-    completes("next");
-    assertThat(row().spec().model()).isEqualTo(earlier.model());
-    assertThat(trainedBy("next")).contains("d");
-    assertThat(Histories.of(model("next")).jobs())
-        .extracting(TrainingJob::name)
-        .containsExactly("job", "next");
   }
 }

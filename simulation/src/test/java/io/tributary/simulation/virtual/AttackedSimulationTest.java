@@ -59,7 +59,8 @@ class AttackedSimulationTest {
             null,
             false,
             "auto",
-            null);
+            null,
+            SiteTerms.NONE);
     Path out = directory.resolve(rules.rule() + "-" + liars.sites());
     return Simulation.run(
         Kinds.with(
@@ -103,6 +104,6 @@ class AttackedSimulationTest {
   }
 
   private double lossUnderAttackByCleanLoss(AggregationRules rules) throws IOException {
-    return run(rules, new Liars(1, -10)).finalLoss() / run(rules, Liars.NONE).finalLoss();
+    return run(rules, new Liars(1, -10, 0)).finalLoss() / run(rules, Liars.NONE).finalLoss();
   }
 }

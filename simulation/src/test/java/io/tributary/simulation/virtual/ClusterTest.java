@@ -126,7 +126,8 @@ class ClusterTest {
             null,
             false,
             "auto",
-            null),
+            null,
+            SiteTerms.NONE),
         SimulationListener.SILENT,
         Optional.ofNullable(cluster));
   }

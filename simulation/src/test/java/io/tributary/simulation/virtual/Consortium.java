@@ -8,10 +8,11 @@ import io.tributary.client.internal.consent.ApprovalFiles;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.common.audit.Audit;
+import io.tributary.common.base.ReadJobs;
+import io.tributary.common.base.Submission;
 import io.tributary.common.history.Histories;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelDirectory;
-import io.tributary.common.older.KnownFallbacks;
 import io.tributary.common.wire.Caller;
 import io.tributary.coordinator.CoordinatorCore;
 import io.tributary.coordinator.JobDetails;
@@ -22,6 +23,7 @@ import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.util.HashMap;
 import java.util.List;
@@ -150,8 +152,15 @@ abstract class Consortium extends VirtualFederation {
   PlanView planOf(JobSpec job) throws ReflectiveOperationException {
     var ofCore = CoordinatorCore.class.getDeclaredMethod("sites");
     ofCore.setAccessible(true);
-    var plan = ((Sites) ofCore.invoke(core)).plan(KnownFallbacks.of(job), false);
+    var plan = ((Sites) ofCore.invoke(core)).plan(ReadJobs.submissionOf(job), false);
     until(plan::isDone);
     return plan.join();
+  }
+
+  /** Returns the job of an alternative, which is submitted with its stated keys. */
+  static JobSpec jobOf(PlanView.Alternative alternative) {
+    Submission offered = Submission.read(alternative.body().getBytes(StandardCharsets.UTF_8), "it");
+    ReadJobs.keep(offered.job(), offered.stated().orElseThrow());
+    return offered.job();
   }
 }

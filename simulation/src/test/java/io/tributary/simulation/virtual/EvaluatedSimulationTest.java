@@ -95,7 +95,8 @@ evaluate: {every: 2, on: test}
         testSet(TEST),
         false,
         "auto",
-        null);
+        null,
+        SiteTerms.NONE);
   }
 
   private SimulationResult run(String job, String out) throws IOException {

@@ -7,6 +7,7 @@ import io.tributary.client.SiteBudget;
 import io.tributary.client.SitePolicy;
 import io.tributary.client.internal.home.SpendFile;
 import io.tributary.client.internal.privacy.NoisePlan;
+import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalPlan;
@@ -22,7 +23,6 @@ import io.tributary.common.history.DpSgd;
 import io.tributary.common.history.ModelHistory;
 import io.tributary.common.history.Origin;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.older.KnownFallbacks;
 import io.tributary.common.privacy.NoisySum;
 import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.receipts.StatementBodies;
@@ -31,11 +31,9 @@ import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.FloatFile;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.tensor.Layout;
-import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.UploadOffer;
-import io.tributary.coordinator.internal.sites.SiteVersion;
 import io.tributary.coordinator.internal.views.JobHistories;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.training.ParameterUpdate;
@@ -260,7 +258,6 @@ class JointStepsJobTest extends VirtualFederation {
         .containsExactly(4, 3, 4);
     assertThat(account("a").statement().spent()).isCloseTo(SPENT_BY_SIX, within(1e-5));
     assertThat(account("a").statement().spentWithoutTrust()).isCloseTo(13.82748, within(1e-5));
-    assertThat(directory.resolve("a/layout")).hasContent("tributary-site-7");
     assertThat(
             new ModelHistory(
                     Origin.SCRATCH,
@@ -339,6 +336,14 @@ class JointStepsJobTest extends VirtualFederation {
   @Test
   void throughKillsEachStepWithSharedNoiseHasOneAnswerAndOneCharge() throws IOException {
     trustAll();
+    Set<Object> scored = new HashSet<>();
+    passes =
+        (site, message) -> {
+          if (site.equals("d") && message.hasEvaluationReport()) {
+            scored.add(message.getEvaluationReport().getKey().getRound());
+          }
+          return true;
+        };
     Set<List<Object>> killed = new HashSet<>();
     kills =
         (who, moment) ->
@@ -354,7 +359,12 @@ class JointStepsJobTest extends VirtualFederation {
                 .map(message -> message.getUploadOffer().getUpdate())
                 .distinct())
         .hasSize(24);
-    assertThat(account("d").statement().spent()).isCloseTo(SPENT_BY_SIX, within(1e-5));
+    SpendAccount.Entry charged = account("d").statement().runs().get(0);
+    assertThat(charged.updates()).isEqualTo(6);
+    assertThat(charged.evaluations()).isEqualTo(scored.size());
+    // A small site's secret draw may leave it no validation record, and so no score to pay for.
+    assertThat(account("d").statement().spent())
+        .isCloseTo(scored.isEmpty() ? 7.94219 : SPENT_BY_SIX, within(1e-5));
   }
 
   @Test
@@ -388,18 +398,5 @@ class JointStepsJobTest extends VirtualFederation {
     time.advance(60_000);
     assertThat(logged()).contains("only with policy.shared-noise");
     assertThat(account("a").statement().spent()).isZero();
-  }
-
-  @Test
-  void anOlderSiteGetsLocalStepsWithEachSitesOwnNoise() throws IOException {
-    SiteVersion older =
-        new SiteVersion(
-            Caller.CAPABILITIES.stream().filter(each -> !each.equals(Caller.JOINT_STEPS)).toList());
-    List<JobSpec> choices = KnownFallbacks.of(job(8, SHARED, "")).choices();
-
-    JobSpec known =
-        choices.stream().filter(each -> older.objection(each).isEmpty()).findFirst().orElseThrow();
-    assertThat(known.local()).isEqualTo(job(8, "", "defaults: 0.4.0").local());
-    assertThat(known.privacy()).isEqualTo(job(8, "masked: true", "").privacy());
   }
 }

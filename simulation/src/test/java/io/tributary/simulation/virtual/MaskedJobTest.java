@@ -660,12 +660,12 @@ class MaskedJobTest extends VirtualFederation {
   }
 
   @Test
-  void aSiteWithoutTheCapabilityIsNotAskedAndAsAMemberFailsTheJob() {
-    capabilitiesOfE = List.of(Caller.PRIVATE_RECORDS);
+  void anOldSiteIsNotAskedAndAsAMemberFailsTheJob() {
+    capabilitiesOfE = List.of(Caller.SOLVED_HEADS);
     assertThat(play(job(4, "members: [a, b, e]"), 5))
         .startsWith("FAILED")
         .contains("members [e] did not connect");
-    assertThat(logged()).contains("site=e is not asked: its client lacks masked-sums/1");
+    assertThat(logged()).contains("site=e is not asked: its Tributary is older than 0.5.0");
   }
 
   @Test

@@ -104,7 +104,7 @@ class NeighbouringDataTest extends Consortium {
     LANGUAGE(WRITER, "text: text", "%s,a note on %s,%s", "x y"),
     CHAT(
         WRITER,
-        "encoding: auto",
+        "encoding: utf-8",
         "{'who': '%s', 'messages': [{'role': 'user', 'content': '%s'}, {'role': 'assistant', 'content': '%s'}]}",
         "x y");
 

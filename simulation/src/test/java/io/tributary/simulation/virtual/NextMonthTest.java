@@ -25,7 +25,7 @@ import io.tributary.common.store.Json;
 import io.tributary.coordinator.internal.views.JobHistories;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.ModelRow;
-import io.tributary.coordinator.store.StoredFallbacks;
+import io.tributary.coordinator.store.StoredPlans;
 import io.tributary.coordinator.store.StoredRemarks;
 import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
@@ -68,7 +68,7 @@ class NextMonthTest extends Consortium {
   /** A quarter of the texts do not show their class. */
   @ParameterizedTest
   @Tag("heavy")
-  @ValueSource(strings = {"older clone", "safetensors", "other adapters"})
+  @ValueSource(strings = {"whole clone", "safetensors", "other adapters"})
   void classesAreAlsoKeptInTheRarerWaysToContinue(String way) throws IOException {
     anAbsentClassIsKeptAndANewOneLearnedInAnyOrder(way);
   }
@@ -84,10 +84,10 @@ class NextMonthTest extends Consortium {
     start("a");
     if (way.endsWith("clone")) {
       Optional<StatedJob> stated =
-          new StoredFallbacks(directory).stated(first).filter(any -> way.equals("clone"));
+          new StoredPlans(directory).stated(first).filter(any -> way.equals("clone"));
       submit(
           JobChanges.clone(
-                  new Submission(first.spec(), List.of(), Set.of(), stated),
+                  new Submission(first.spec(), Set.of(), stated),
                   List.of(),
                   Map.of(
                       "name",
@@ -97,12 +97,13 @@ class NextMonthTest extends Consortium {
                       "model.initial-weights",
                       Json.of(model("job").description().digest())),
                   edited ->
-                      new Submission(
+                      Submission.of(
                           edited
-                              .continuing(stated.orElseThrow(), first.spec())
+                              .continuing(
+                                  stated.orElseGet(() -> StatedJob.copyOf(first.spec())),
+                                  first.spec())
                               .resolve(() -> 3)
-                              .job(),
-                          List.of()),
+                              .job()),
                   any -> {})
               .job(),
           3);

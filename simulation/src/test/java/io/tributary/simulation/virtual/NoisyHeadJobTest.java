@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import com.google.protobuf.ByteString;
-import io.tributary.client.PrivacyAccount;
 import io.tributary.client.SiteBudget;
 import io.tributary.client.SitePolicy;
 import io.tributary.client.internal.home.SpendFile;
@@ -14,7 +13,6 @@ import io.tributary.client.internal.privacy.NoisePlan;
 import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.ModelTrainer;
-import io.tributary.common.base.JobMethod;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.exchange.JobNoise;
 import io.tributary.common.exchange.Stage;
@@ -23,17 +21,13 @@ import io.tributary.common.history.ModelHistory;
 import io.tributary.common.history.ModelPrivacy;
 import io.tributary.common.history.Origin;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.older.KnownFallbacks;
-import io.tributary.common.older.StatedTimes;
 import io.tributary.common.privacy.Accountant;
 import io.tributary.common.program.NoisyHeadProgram;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.Sha256;
-import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.EvaluationReport;
 import io.tributary.common.wire.v1.JobStage;
-import io.tributary.coordinator.internal.sites.SiteVersion;
 import io.tributary.coordinator.internal.views.JobHistories;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.store.LogReplay;
@@ -145,7 +139,6 @@ class NoisyHeadJobTest extends VirtualFederation {
     assertThat(killed).hasSizeGreaterThan(20);
     assertThat(uploads.values()).hasSize(4 * 34).allMatch(sent -> sent.size() == 1);
     assertThat(account("d").statement().spent()).isBetween(2.98, 3.0);
-    assertThat(directory.resolve("d/layout")).hasContent("tributary-site-5");
     assertThat(
             LogReplay.replay(
                 CoordinatorHome.job(directory, "job"),
@@ -168,7 +161,7 @@ class NoisyHeadJobTest extends VirtualFederation {
     Files.move(directory.resolve("d"), directory.resolve("lost"));
     start("d");
     assertThat(play()).startsWith("COMPLETED");
-    PrivacyAccount.Entry run = account("d").statement().runs().get(0);
+    SpendAccount.Entry run = account("d").statement().runs().get(0);
     assertThat(run.missingRounds()).isGreaterThanOrEqualTo(8);
     assertThat(run.updates()).isPositive();
     assertThat(run.epsilon()).isCloseTo(2.99756, within(1e-5));
@@ -195,7 +188,6 @@ class NoisyHeadJobTest extends VirtualFederation {
     assertThat(privacy().statement())
         .startsWith("private: epsilon 4.44")
         .contains("epsilon is 3.0", "a record is one row");
-    assertThat(directory.resolve("a/layout")).hasContent("tributary-site-6");
     assertThat(new NoisyHeadProgram(row().spec()).upload().form())
         .isEqualTo(NoisyUpload.Form.WHOLE);
   }
@@ -249,19 +241,6 @@ class NoisyHeadJobTest extends VirtualFederation {
   }
 
   @Test
-  void anOlderSiteGetsTheJobThatItsReleaseMade() throws IOException {
-    SiteVersion older =
-        new SiteVersion(
-            Caller.CAPABILITIES.stream().filter(each -> !each.equals(Caller.NOISY_HEADS)).toList());
-    JobSpec today = job("", 3, "");
-    JobSpec fallback = firstKnownTo(older, today);
-    assertThat(older.objection(today)).isPresent();
-
-    assertThat(JobMethod.name(fallback))
-        .hasValue("LoRA with a head that is trained by local steps, under DP-SGD");
-  }
-
-  @Test
   void aTrustedListThatIsTooShortSpendsNothing() throws IOException {
     trust("b");
     submit(job("", 3, SHARED), 4);
@@ -270,35 +249,8 @@ class NoisyHeadJobTest extends VirtualFederation {
     assertThat(account("a").statement().spent()).isZero();
   }
 
-  private static JobSpec firstKnownTo(SiteVersion site, JobSpec job) {
-    return KnownFallbacks.of(job).choices().stream()
-        .filter(each -> site.objection(each).isEmpty())
-        .findFirst()
-        .orElseThrow();
-  }
-
   private static JobSpec inFirstVersion(JobSpec job) {
     return job.withLocal(Kinds.with(job.local(), "head-version", 1));
-  }
-
-  @Test
-  void aSiteThatWouldShareNoiseInDigitsGetsItsOwnJobWithoutSharing() throws IOException {
-    SiteVersion older =
-        new SiteVersion(
-            Caller.CAPABILITIES.stream()
-                .filter(each -> !each.equals(Caller.NOISY_HEADS_2))
-                .toList());
-    String table =
-        "{name: t, round: {cohort: 3}, model: {preset: linear-regression}, data: {features: [{name: x, range: [0, 1]}], label: {name: y, range: [0, 1]}}, privacy: {protect: record, epsilon: 3, delta: 1.0e-5, %s}%s}";
-    assertThat(
-            StatedTimes.unmarked(
-                firstKnownTo(older, JobSpec.fromYaml(table.formatted(SHARED, "")))))
-        .isEqualTo(JobSpec.fromYaml(table.formatted("masked: true", ", defaults: 0.3.0")));
-    JobSpec texts = firstKnownTo(older, job("", 3, SHARED));
-    assertThat(JobMethod.name(texts))
-        .hasValue("a frozen base with a head that is solved from noisy sums");
-    assertThat(texts.privacy().sharedNoise()).isNull();
-    assertThat(texts.masksUpdates()).isTrue();
   }
 
   @Test

@@ -33,7 +33,8 @@ class OutDirectoryTest {
         null,
         false,
         "auto",
-        null);
+        null,
+        SiteTerms.NONE);
   }
 
   private SimulationOptions options() {
@@ -62,7 +63,7 @@ class OutDirectoryTest {
   void anAttackIsAnotherSimulation() throws IOException {
     Path out = OutDirectory.open(options(), false).path();
     SimulationOptions attacked =
-        Kinds.with(Kinds.with(options(), "liars", new Liars(1, -10)), "out", out);
+        Kinds.with(Kinds.with(options(), "liars", new Liars(1, -10, 0)), "out", out);
     assertThatThrownBy(() -> OutDirectory.open(attacked, false))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining("--attackers is 1 but was absent there");
@@ -70,7 +71,7 @@ class OutDirectoryTest {
 
   @Test
   void moreLyingSitesThanSitesAreWrongUsage() {
-    assertThatThrownBy(() -> Kinds.with(options(), "liars", new Liars(4, -10)))
+    assertThatThrownBy(() -> Kinds.with(options(), "liars", new Liars(4, -10, 0)))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining("--attackers is 4 but must be 0 to the number of sites, which is 3");
   }

@@ -44,7 +44,11 @@ class ProgramTraitsTest {
     assertThat(adapters.objection(9, Stage.training(3))).contains("the job trains in no round 3");
     assertThat(adapters.objection(2, new Stage(Stage.Kind.SCALE, 0, 2)))
         .contains("only a noisy head has such an exchange");
-    assertThat(adapters.objection(2, new Stage(Stage.Kind.GRADIENT, 0, 2, List.of(), List.of(1f))))
+    assertThat(
+            adapters.objection(
+                2,
+                new Stage(
+                    Stage.Kind.GRADIENT, 0, 2, List.of(), List.of(1f), Stage.training(1).pool())))
         .contains("the task's logit offsets do not fit the job's head");
   }
 }

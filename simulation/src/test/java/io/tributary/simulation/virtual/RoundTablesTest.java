@@ -38,6 +38,8 @@ class RoundTablesTest {
         2,
         7.5,
         0.5,
+        null,
+        null,
         null);
   }
 
@@ -59,8 +61,8 @@ class RoundTablesTest {
     assertThat(Files.readAllLines(directory.resolve("rounds.csv")))
         .containsExactly(
             "round,attempt,outcome,selected,folded,dropped,late,refused,heldOutLoss,"
-                + "heldOutBytes,virtualSeconds,wallSeconds,trainingSeconds,modelDigest,heldOutNatsPerByte,trainingLoss,answerAccuracy,callAccuracy",
-            "1,1,committed,3,1,1,1,0,2.5,100,7.5,1.25,2.0,model-1,2.5,,,");
+                + "heldOutBytes,virtualSeconds,wallSeconds,trainingSeconds,modelDigest,trainingLoss,answerAccuracy,callAccuracy",
+            "1,1,committed,3,1,1,1,0,2.5,100,7.5,1.25,2.0,model-1,,,");
     assertThat(Files.readString(directory.resolve("rounds.jsonl")))
         .contains("\"wallSeconds\":1.25")
         .contains("\"site\":\"b\"");
@@ -84,7 +86,7 @@ class RoundTablesTest {
     again.add(record(3), RoundLine.of(record(3), 3.0, 4.0));
     assertThat(Files.readAllLines(directory.resolve("rounds.csv")))
         .hasSize(4)
-        .contains("2,1,committed,3,1,1,1,0,2.5,100,7.5,,,model-2,2.5,,,");
+        .contains("2,1,committed,3,1,1,1,0,2.5,100,7.5,,,model-2,,,");
     assertThat(Files.readAllLines(directory.resolve("rounds.jsonl"))).hasSize(3);
   }
 }

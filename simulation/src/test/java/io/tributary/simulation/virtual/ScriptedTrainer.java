@@ -79,7 +79,7 @@ final class ScriptedTrainer implements LocalTrainer {
     Clock recordedOn = Clock.fixed(Instant.parse("2026-12-31T12:00:00Z"), ZoneOffset.UTC);
     SiteStatistics statistics = new SiteStatistics(table, home, 5, recordedOn);
     return new LocalEvaluation(
-        0, 1, AnswerSums.NONE, statistics.answer(task.job(), true, () -> {}));
+        0, 1, AnswerSums.NONE, statistics.answer(task.job(), true, () -> {}), null);
   }
 
   @Override

@@ -17,7 +17,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -65,7 +64,8 @@ class SimulationTest {
         null,
         false,
         "auto",
-        null);
+        null,
+        SiteTerms.NONE);
   }
 
   private static SimulationResult run(SimulationOptions options) throws IOException {
@@ -84,9 +84,8 @@ class SimulationTest {
     List<String> rows = Files.readAllLines(directory.resolve("out").resolve("rounds.csv"));
     assertThat(rows).hasSize(4);
     assertThat(rows.get(3))
-        .startsWith("2,1,committed,4,4,0,0,0,")
-        .containsPattern(
-            Pattern.quote(result.modelDigest() + "," + result.finalLoss()) + ",[\\d.]+,,$");
+        .startsWith("2,1,committed,4,4,0,0,0," + result.finalLoss() + ",")
+        .containsPattern(result.modelDigest() + ",[\\d.]+,,$");
     assertThat(Files.readAllLines(directory.resolve("out").resolve("rounds.jsonl"))).hasSize(3);
   }
 
@@ -214,7 +213,8 @@ class SimulationTest {
             null,
             false,
             "auto",
-            null);
+            null,
+            SiteTerms.NONE);
     SimulationResult result = run(strict);
     assertThat(result.outcome()).isEqualTo("completed");
     assertThat(result.lines()).extracting(RoundLine::outcome).contains("aborted");
@@ -297,7 +297,8 @@ class SimulationTest {
             null,
             false,
             "auto",
-            null);
+            null,
+            SiteTerms.NONE);
     assertThatThrownBy(() -> run(options))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining("1 of 2 sites could not train (small has 9 bytes")

@@ -11,7 +11,6 @@ import io.tributary.client.train.ModelTrainer;
 import io.tributary.common.base.Submission;
 import io.tributary.common.history.Histories;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.JobStage;
 import io.tributary.coordinator.internal.planning.PlanView;
@@ -20,7 +19,7 @@ import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.store.CoordinatorHome;
-import io.tributary.coordinator.store.StoredFallbacks;
+import io.tributary.coordinator.store.StoredPlans;
 import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.table.TableEngine;
 import java.io.IOException;
@@ -46,14 +45,6 @@ class SmallSitesJobTest extends Consortium {
   private final Map<String, Integer> cases =
       new HashMap<>(Map.of("a", 9, "b", 9, "c", 9, "d", 0, "e", 9));
   private int rows = 150;
-  private String withoutTables4 = "";
-
-  @Override
-  List<String> capabilities(String site) {
-    return super.capabilities(site).stream()
-        .filter(each -> !site.equals(withoutTables4) || !each.equals(Caller.TABLES_4))
-        .toList();
-  }
 
   @BeforeEach
   void serveDefaultSites() {
@@ -227,7 +218,7 @@ class SmallSitesJobTest extends Consortium {
     leave("c");
     core.suspend("test");
     time.advance(0);
-    JobSpec plain = new StoredFallbacks(directory).unmasked(masked).orElseThrow().spec();
+    JobSpec plain = new StoredPlans(directory).unmasked(masked).orElseThrow().spec();
     ledger.replaceRun(
         masked.runId(),
         "replaced",
@@ -292,12 +283,6 @@ class SmallSitesJobTest extends Consortium {
   }
 
   @Test
-  void thePlanWarnsOfASiteThatCapsItsCounts() throws Exception {
-    withoutTables4 = "b";
-    assertThat(plan(4, "").warnings()).anyMatch(note -> note.contains("With Tributary 0.4.0 at b"));
-  }
-
-  @Test
   void tooFewCasesInAllFailBeforeAnySumOfTheirRows() {
     cases.replaceAll((site, count) -> 2);
     submit(job("job", "", ""), 3);
@@ -355,9 +340,8 @@ class SmallSitesJobTest extends Consortium {
   }
 
   @Test
-  void aPrivateOrPinnedJobLearnsNoNameOfAValue() throws Exception {
+  void aPrivateJobLearnsNoNameOfAValue() throws Exception {
     plan(3, "privacy: {protect: record, epsilon: 3, delta: 1.0e-6}");
-    assertThat(plan(3, "defaults: 0.3.0").method()).isEqualTo("trained");
     assertThat(said.toString()).doesNotContain("Eye");
   }
 }

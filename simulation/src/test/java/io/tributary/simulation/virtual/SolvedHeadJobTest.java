@@ -7,13 +7,14 @@ import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.common.algorithm.MaskFormat;
 import io.tributary.common.analysis.SumFormat;
+import io.tributary.common.base.ReadJobs;
+import io.tributary.common.base.Submission;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.Stage;
 import io.tributary.common.head.LastLayer;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelDirectory;
-import io.tributary.common.older.OlderClones;
 import io.tributary.common.program.Payload;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.store.FloatFile;
@@ -32,6 +33,7 @@ import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.store.LogReplay;
 import io.tributary.coordinator.store.SpoolEncryption;
 import io.tributary.training.TrainingEngine;
+import io.tributary.training.jobs.JobChanges;
 import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -325,7 +327,12 @@ class SolvedHeadJobTest extends VirtualFederation {
             policy,
             "max-bytes",
             policy.maxBytes()
-                + 200 * RoundProgram.of(job).release(Payload.HEAD_SUMS).orElseThrow().maxBytes());
+                + 200
+                    * RoundProgram.of(job).releases().stream()
+                        .filter(each -> each.payload() == Payload.HEAD_SUMS)
+                        .findFirst()
+                        .orElseThrow()
+                        .maxBytes());
     startCoordinator();
     assertThat(play(job, 4)).startsWith("COMPLETED");
     // The words of both losses follow the three counts.
@@ -347,18 +354,21 @@ class SolvedHeadJobTest extends VirtualFederation {
   @Test
   void aCloneWithDpSgdSendsNoSumsEvenIfACensusIsOffered() throws IOException {
     JobSpec job =
-        OlderClones.apply(
-            job(LORA, false),
-            List.of("local.epochs", "local.site-steps", "keep"),
-            Map.of(
-                "data.held-out-share",
-                "0.5",
-                "local.steps",
-                "1",
-                "local.batch-size",
-                "4",
-                "privacy",
-                "{protect: record, epsilon: 8, delta: 1.0e-5}"));
+        JobChanges.clone(
+                ReadJobs.submissionOf(job(LORA, false)),
+                List.of(),
+                Map.of(
+                    "data.held-out-share",
+                    "0.5",
+                    "local.steps",
+                    "1",
+                    "local.batch-size",
+                    "4",
+                    "privacy",
+                    "{protect: record, epsilon: 8, delta: 1.0e-5}"),
+                edited -> Submission.of(edited.resolve(() -> 4).job()),
+                any -> {})
+            .job();
     assertThat(Exchanges.areIn(job)).isFalse();
     passes =
         (site, message) -> {

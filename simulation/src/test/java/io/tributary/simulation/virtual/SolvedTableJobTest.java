@@ -18,8 +18,6 @@ import io.tributary.common.model.Feature;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.internal.table.Pieces;
-import io.tributary.common.older.OlderTables;
-import io.tributary.common.wire.Caller;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.store.CoordinatorHome;
@@ -266,22 +264,19 @@ class SolvedTableJobTest extends VirtualFederation {
     policy = SitePolicy.builder().statistics(false).build();
     complete(job(TWO, ""), 3);
     assertThat(Exchanges.areIn(row().spec())).isFalse();
-    assertThat(logged()).contains("local.head", "a site's policy");
+    assertThat(logged()).contains("in place of solving it, because of the policy of a, b, c");
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void anOlderSiteGetsFeaturesThatItCanRead(boolean withStatedKeys) {
+  @Test
+  void aWholeJobIsTrainedTooWhereSitesGiveNoExactSums() {
     deployed = true;
-    capabilitiesOfE =
-        Caller.CAPABILITIES.stream().filter(each -> !each.equals(Caller.TABLES_2)).toList();
-    complete(withStatedKeys ? job(TWO, "") : JobSpec.fromYaml(yaml(TWO, "round: {cohort: 5}")), 5);
+    policy = SitePolicy.builder().statistics(false).build();
+    JobSpec whole = JobSpec.fromYaml(yaml(TWO, "round: {cohort: 3}"));
+    complete(whole, 3);
 
-    assertThat(new String(row().spec().toJson(), StandardCharsets.UTF_8))
-        .doesNotContain("knots", "solved")
-        .contains("\"range\":[0.0,4.0]");
-    assertThat(ledger.contributors(row().runId())).hasSize(5);
-    assertThat(logged()).contains("data.features", "of an older release at e");
+    assertThat(Exchanges.areIn(whole)).isTrue();
+    assertThat(Exchanges.areIn(row().spec())).isFalse();
+    assertThat(ledger.contributors(row().runId())).hasSize(3);
   }
 
   @ParameterizedTest
@@ -302,7 +297,7 @@ class SolvedTableJobTest extends VirtualFederation {
   }
 
   @Test
-  void aPinThatNoFallbackMeetsDoesNotTurnARefusedRepeatIntoAnotherModel() {
+  void aPinDoesNotTurnARefusedRepeatIntoAnotherModel() {
     deployed = true;
     complete(job(TWO, "privacy: {masked: true}"), 4);
     policy = SitePolicy.builder().jobs(List.of("job")).build();
@@ -318,18 +313,14 @@ class SolvedTableJobTest extends VirtualFederation {
     assertThat(time.runUntil(() -> row().state() != JobState.QUEUED)).isTrue();
 
     assertThat(Exchanges.areIn(row().spec())).isTrue();
-    assertThat(logged()).doesNotContain("earlier defaults");
+    assertThat(logged()).doesNotContain("in place of solving it");
   }
 
   @ParameterizedTest
-  @CsvSource({"true, true", "true, false", "false, false"})
-  void aSiteOf040CostsTheTailsAndThePatientIdsButNotTheLink(boolean older, boolean exactSums) {
+  @ValueSource(booleans = {true, false})
+  void aPolicyCostsTheSolveButNotTheLinkTheTailsOrThePatientIds(boolean exactSums) {
     deployed = true;
     policy = SitePolicy.builder().statistics(exactSums).build();
-    capabilitiesOfE =
-        Caller.CAPABILITIES.stream()
-            .filter(each -> !older || !each.equals(Caller.TABLES_4))
-            .toList();
     JobSpec plain = job("name: amount, mean: 1, deviation: 2, link: log", "");
     List<Feature> features =
         plain.data().features().stream()
@@ -339,23 +330,7 @@ class SolvedTableJobTest extends VirtualFederation {
         Kinds.with(Kinds.with(plain.data(), "features", features), "patient-ids", true);
     complete(Kinds.with(plain, "data", data), 5);
 
-    assertThat(row().spec().data()).isEqualTo(older ? plain.data() : data);
-    assertThat(Exchanges.areIn(row().spec())).isEqualTo(exactSums);
-    assertThat(ledger.contributors(row().runId())).hasSize(5);
-  }
-
-  @ParameterizedTest
-  @CsvSource({"true, true", "true, false", "false, false"})
-  void onlyAnOlderSiteCostsTheLinkAndOnlyAPolicyTheSolve(boolean older, boolean exactSums) {
-    deployed = true;
-    policy = SitePolicy.builder().statistics(exactSums).build();
-    capabilitiesOfE =
-        Caller.CAPABILITIES.stream()
-            .filter(each -> !older || !each.equals(Caller.TABLES_3))
-            .toList();
-    complete(job("name: amount, mean: 1, deviation: 2, link: log", ""), 5);
-
-    assertThat(OlderTables.hasLink(row().spec())).isEqualTo(!older);
+    assertThat(row().spec().data()).isEqualTo(data);
     assertThat(Exchanges.areIn(row().spec())).isEqualTo(exactSums);
     assertThat(ledger.contributors(row().runId())).hasSize(5);
   }

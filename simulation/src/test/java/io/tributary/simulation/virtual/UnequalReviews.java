@@ -142,7 +142,8 @@ public final class UnequalReviews {
                 null,
                 false,
                 "auto",
-                null),
+                null,
+                SiteTerms.NONE),
             SimulationListener.SILENT,
             cluster);
     assertThat(result.isCompleted()).as(result.reason()).isTrue();

@@ -44,6 +44,7 @@ import io.tributary.coordinator.job.Timer;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.SqliteLedger;
+import io.tributary.coordinator.store.SpoolEncryption;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
@@ -270,7 +271,8 @@ abstract class VirtualFederation {
             ledger,
             WireLimits.DEFAULT,
             Pace.DEFAULT,
-            new CoordinatorCore.Options(2, 9, true, true, () -> Long.MAX_VALUE),
+            new CoordinatorCore.Options(
+                2, 9, true, SpoolEncryption.NONE, true, () -> Long.MAX_VALUE),
             new CoordinatorCore.Ports(
                 life,
                 life,
@@ -280,6 +282,7 @@ abstract class VirtualFederation {
                 life,
                 new SecureRandom(),
                 masks ? Optional.of(new SiteCertificates(receipts.root())) : Optional.empty(),
+                Optional.empty(),
                 Optional.empty(),
                 Optional.empty()));
     if (deployed) {

@@ -24,20 +24,10 @@ public record Sequence(
     int firstPosition,
     @Nullable KeyValueCache cache,
     @Nullable BatchImage image) {
-  /** A text. */
-  public Sequence(
-      int index,
-      int[] tokens,
-      int[] types,
-      int firstRow,
-      int firstPosition,
-      @Nullable KeyValueCache cache) {
-    this(index, tokens, types, firstRow, firstPosition, cache, null);
-  }
 
   /** A single text: all its tokens are of type 0. */
   public Sequence(int index, int[] tokens, int firstRow, int firstPosition, KeyValueCache cache) {
-    this(index, tokens, new int[tokens.length], firstRow, firstPosition, cache);
+    this(index, tokens, new int[tokens.length], firstRow, firstPosition, cache, null);
   }
 
   /** How many rows the sequences of a micro-batch have together. */

@@ -220,7 +220,7 @@ public final class ChatEncoder implements AutoCloseable {
       throw new IllegalArgumentException("an encoder-decoder calls no tools: take a decoder");
     } else if (Message.useTools(messages) && format.tools() == null) {
       throw new IllegalArgumentException(
-          "the job has no format for the tools of %s. Either its template's is not supported: then state model.chat-format: plain or chatml for the common one. Or the job has the defaults of 0.4.0: then upgrade its sites"
+          "the job has no format for the tools of %s: state model.chat-format: plain or chatml for the common one"
               .formatted(name));
     }
   }

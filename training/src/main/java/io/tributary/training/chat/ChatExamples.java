@@ -33,15 +33,6 @@ public final class ChatExamples implements RecordExamples {
   private final int contextLength;
   private String sample = "";
 
-  /** Takes what {@link #encode} gave for each of these conversations. */
-  public ChatExamples(
-      EncodedRecords records,
-      IntFunction<List<Message>> conversations,
-      ChatEncoder encoder,
-      int contextLength) {
-    this(records, conversations, encoder, contextLength, false);
-  }
-
   /** The same; {@code lacksMemory} says that the site has chosen less than the job's context. */
   public ChatExamples(
       EncodedRecords records,

@@ -81,16 +81,15 @@ final class FormatDerivation {
     Turn assistant = turn(Role.ASSISTANT, withoutPrefix(gaps.get(1), afterUser), afterAnswer);
     boolean reasoning = gaps.get(3).equals(gaps.get(1) + ChatText.NO_REASONING);
     format =
-        new ChatFormat(
-            withoutSuffix(gaps.get(0), user.before()),
-            null,
-            user,
-            assistant,
-            end,
-            null,
-            false,
-            reasoning,
-            Order.ALTERNATING);
+        ChatFormat.builder()
+            .begin(withoutSuffix(gaps.get(0), user.before()))
+            .user(user)
+            .assistant(assistant)
+            .end(end)
+            .systemInUser(false)
+            .reasoning(reasoning)
+            .order(Order.ALTERNATING)
+            .build();
     if (keys == Keys.ALL) {
       format = Kinds.with(format, "thinking", thinking());
     }
@@ -241,7 +240,8 @@ final class FormatDerivation {
               inUser,
               format.reasoning(),
               format.order(),
-              format.thinking()));
+              format.thinking(),
+              null));
     } catch (TemplateException takesNone) {
       return Optional.empty();
     }

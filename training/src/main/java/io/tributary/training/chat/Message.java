@@ -48,14 +48,9 @@ public record Message(
     learned = learned && role == Role.ASSISTANT && !(content.isBlank() && calls.isEmpty());
   }
 
-  /** A message without tools and calls. */
-  public Message(Role role, String content, boolean learned) {
-    this(role, content, learned, List.of(), List.of());
-  }
-
   /** A message that is learned if it is an answer. */
   public static Message of(Role role, String content) {
-    return new Message(role, content, true);
+    return new Message(role, content, true, List.of(), List.of());
   }
 
   public Message learnedIf(boolean condition) {

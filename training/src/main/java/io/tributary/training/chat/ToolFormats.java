@@ -30,10 +30,7 @@ final class ToolFormats {
     return files.template().filter(text -> KNOWS_TOOLS.matcher(text).find()).isPresent();
   }
 
-  /**
-   * Adds the common format, unless the model has learned another. A job need not state it, so older
-   * sites can still read the job.
-   */
+  /** Adds the common format, unless the model has learned another. A job need not state it. */
   static ChatFormat completed(ChatFormat format, ChatFiles files) {
     return areInTemplate(files) ? format : withCommon(format);
   }

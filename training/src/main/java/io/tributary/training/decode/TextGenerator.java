@@ -120,11 +120,6 @@ public final class TextGenerator {
     }
   }
 
-  /** Most tokens that the model reads at once. */
-  public int positions() {
-    return FineTunedDecoder.positions(config);
-  }
-
   /** Gets texts while they grow. */
   @FunctionalInterface
   public interface Listener {

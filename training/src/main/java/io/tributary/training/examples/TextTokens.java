@@ -13,16 +13,6 @@ public interface TextTokens {
   /** The token at a place. */
   int token(long index);
 
-  // Programs may have called these two through TokenizedTexts.tokens().
-
-  default int length() {
-    return Math.toIntExact(size());
-  }
-
-  default int token(int index) {
-    return token((long) index);
-  }
-
   /** The tokens that a causal model gets for a stretch. The first is read, but not predicted. */
   default int[] window(long start, long end) {
     return LongStream.range(start, end).mapToInt(this::token).toArray();

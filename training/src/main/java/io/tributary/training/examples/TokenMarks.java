@@ -39,21 +39,9 @@ public record TokenMarks(
           ByteTokenizer.END,
           ByteTokenizer.FIRST_SENTINEL,
           ByteTokenizer.SENTINELS,
+          1,
           new int[0],
           new int[0]);
-
-  /** Marks whose sentinels count upwards. */
-  public TokenMarks(
-      int vocabularySize,
-      int mask,
-      int begin,
-      int end,
-      int firstSentinel,
-      int sentinels,
-      int[] prefix,
-      int[] suffix) {
-    this(vocabularySize, mask, begin, end, firstSentinel, sentinels, 1, prefix, suffix);
-  }
 
   /** The marks of a tokenizer from a file, with T5's sentinels if it has them. */
   public static TokenMarks of(TextTokenizer tokenizer) {

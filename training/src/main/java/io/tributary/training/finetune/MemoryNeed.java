@@ -90,11 +90,6 @@ public record MemoryNeed(
     }
   }
 
-  /** One of the DL4J engine. */
-  public MemoryNeed(String work, long sharedBytes, long nativeBytes, long heapBytes) {
-    this(work, sharedBytes, nativeBytes, heapBytes, Engine.DL4J, Long.MAX_VALUE);
-  }
-
   /** The same on a GPU with so much memory. */
   public MemoryNeed onGpuOf(long bytes) {
     return new MemoryNeed(work, sharedBytes, nativeBytes, heapBytes, engine, bytes);
@@ -115,7 +110,9 @@ public record MemoryNeed(
       return this;
     }
     long copy = blockMatrices(model).mapToLong(TensorSpec::size).sum();
-    MemoryNeed more = new MemoryNeed(work, sharedBytes + copy, nativeBytes, heapBytes);
+    MemoryNeed more =
+        new MemoryNeed(
+            work, sharedBytes + copy, nativeBytes, heapBytes, Engine.DL4J, Long.MAX_VALUE);
     return more.objection(engines, limits).isEmpty() ? more : this;
   }
 

@@ -98,7 +98,8 @@ final class SharedBeginnings {
               Arrays.copyOfRange(types, made.length, end),
               0,
               made.length,
-              made);
+              made,
+              null);
       backbone.forward(List.of(part), new int[] {part.lastRow()});
       made.length = end;
     }

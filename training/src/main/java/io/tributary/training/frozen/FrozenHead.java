@@ -91,11 +91,6 @@ public final class FrozenHead implements LanguageModelEngine {
     features.prepare(examples, threads, checkNotCancelled);
   }
 
-  /** Returns the last layer's input for a batch of one. */
-  public float[] features(TokenBatch one) {
-    return Arrays.copyOf(features.of(one, 0), width);
-  }
-
   /** A sequence that holds no record gets an empty vector, and so logits of zero. */
   private float[][] vectors(TokenBatch batch) {
     float[][] vectors = new float[batch.sequences()][0];

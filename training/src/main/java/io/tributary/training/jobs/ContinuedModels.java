@@ -2,9 +2,7 @@ package io.tributary.training.jobs;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.base.CachedStarts;
-import io.tributary.common.base.FineTuningDefaults.NewDefault;
 import io.tributary.common.base.Pretrained;
-import io.tributary.common.base.PyTorchDescription;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.Kinds;
@@ -87,11 +85,8 @@ final class ContinuedModels {
   /** Continues a checkpoint's own head, if a job of ours has trained it or the classes differ. */
   Optional<StatedJob> ofCheckpoint(BaseImport imported) {
     BaseModel base = imported.model().base();
-    boolean onPyTorch =
-        base.architecture() != null
-            || (PyTorchDescription.isNativeDecoder(base)
-                && !stated.takes(NewDefault.NATIVE_DECODERS));
-    if (!mayContinue() || onPyTorch || imported.classes() == null) {
+
+    if (!mayContinue() || base.architecture() != null || imported.classes() == null) {
       return Optional.empty();
     }
     ModelHistory history =
@@ -135,9 +130,7 @@ final class ContinuedModels {
   }
 
   private boolean mayContinue() {
-    return stated.takes(NewDefault.CONTINUED_HEAD)
-        && !stated.startsFromWeights()
-        && stated.keys().path("rounds").asInt(1) > 0;
+    return !stated.startsFromWeights() && stated.keys().path("rounds").asInt(1) > 0;
   }
 
   private boolean hasTaskOf(TransformerConfig model, @Nullable List<String> classes) {
@@ -203,9 +196,7 @@ final class ContinuedModels {
         .startingFrom(model);
   }
 
-  /**
-   * The same classes in another spelling keep the head's order, as job files of releases expect.
-   */
+  /** The same classes in another spelling keep the head's order. */
   private List<String> classesAfter(TaskHead trained) {
     return job.classes().containsAll(trained.classes())
         ? job.classes()

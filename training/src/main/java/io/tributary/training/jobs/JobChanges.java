@@ -1,6 +1,7 @@
 package io.tributary.training.jobs;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.common.base.EditedJobs;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
 import io.tributary.common.base.UnresolvedJob;
@@ -13,7 +14,6 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.BaseModel;
-import io.tributary.common.older.OlderClones;
 import io.tributary.training.pretrained.BaseImport;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -25,16 +25,10 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Changes a job's stated keys, for a clone or a sweep. The defaults then follow anew. */
 public final class JobChanges {
-
-  /** The keys of a pretrained model's architecture. Its weights would not fit another value. */
-  private static final Pattern OF_CHECKPOINT =
-      Pattern.compile(
-          "model\\.(?!(base|head|tuning|context-length|initial-weights|personal)\\b).*");
 
   private JobChanges() {}
 
@@ -53,15 +47,11 @@ public final class JobChanges {
       Map<String, String> set,
       Function<StatedJob, Submission> resolve,
       Consumer<String> warn) {
-    StatedJob stated = source.stated().filter(known -> !known.isCopy()).orElse(null);
-    if (stated == null) {
-      Submission clone = OlderClones.apply(source, unset, set);
-      if (source.job().model().base() != null) {
-        warn.accept(
-            "Job %s was stored without its stated keys, so the clone keeps its defaults. For defaults that suit the changes, submit them in a job's file."
-                .formatted(source.job().name()));
-      }
-      return clone;
+    StatedJob stated = source.stated().orElseGet(() -> StatedJob.copyOf(source.job()));
+    if (stated.isCopy() && source.job().model().base() != null) {
+      warn.accept(
+          "Job %s was submitted with all its defaults, so the clone keeps them. For defaults that suit the changes, submit them in a job's file."
+              .formatted(source.job().name()));
     }
     for (String key : unset) {
       if (!JobKeys.unset(stated.keys().deepCopy(), key)
@@ -72,39 +62,21 @@ public final class JobChanges {
                 + ": the job does not state that key, and has no default for it; leave it out, or check its spelling");
       }
     }
-    try {
-      StatedJob edited = stated.edited(unset, set, "--set", "the cloned job");
-      int statedCohort = edited.keys().at("/round/cohort").asInt();
-      OlderClones.followSites(source.job(), edited.keys(), set.keySet());
-      Submission clone =
-          resolve.apply(
-              set.containsKey("model.from") || stated.continuedWeights() != null
-                  ? StatedJobs.withCheckpoint(edited, Path.of(""))
-                  : StatedJobs.withCheckpoint(edited, job -> imported(job, stated)));
-      if (edited.keys().at("/round/cohort").asInt() < statedCohort) {
-        warn.accept(
-            "The clone lowers round.cohort from %s to its %s sites."
-                .formatted(statedCohort, clone.job().round().cohort()));
-      }
-      return clone;
-    } catch (UserErrorException asFile) {
-      if (stated.pretrained() != null
-          && set.keySet().stream().anyMatch(OF_CHECKPOINT.asMatchPredicate())) {
-        throw asFile;
-      }
-      // Scripts for earlier releases may change a key that only the whole job has.
-      Submission clone;
-      try {
-        clone = OlderClones.apply(source, unset, set);
-      } catch (UserErrorException e) {
-        asFile.addSuppressed(e);
-        throw asFile;
-      }
+    StatedJob edited = EditedJobs.of(source, unset, set, "the cloned job");
+    Submission clone =
+        resolve.apply(
+            set.containsKey("model.from") || stated.continuedWeights() != null
+                ? StatedJobs.withCheckpoint(edited, Path.of(""))
+                : StatedJobs.withCheckpoint(edited, job -> imported(job, stated)));
+    int statedCohort = stated.keys().at("/round/cohort").asInt();
+    if (Stream.of("round", Submission.COHORT).noneMatch(set::containsKey)
+        && edited.states(Submission.COHORT)
+        && clone.job().round().cohort() < statedCohort) {
       warn.accept(
-          "The clone keeps the defaults of job %s, because its file would be refused with these changes: %s"
-              .formatted(source.job().name(), asFile.getMessage()));
-      return clone;
+          "The clone lowers round.cohort from %s to its %s sites."
+              .formatted(statedCohort, clone.job().round().cohort()));
     }
+    return clone;
   }
 
   /**

@@ -1,7 +1,7 @@
 package io.tributary.training.jobs;
 
+import io.tributary.common.base.ReadJobs;
 import io.tributary.common.base.StatedJob;
-import io.tributary.common.base.Submission;
 import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.history.Histories;
@@ -9,8 +9,6 @@ import io.tributary.common.history.ModelHistory;
 import io.tributary.common.history.Origin;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelDirectory;
-import io.tributary.common.older.EarlierDefaults;
-import io.tributary.common.older.KnownFallbacks;
 import io.tributary.common.policy.FileDigests;
 import io.tributary.training.hub.Hub;
 import io.tributary.training.hub.Snapshot;
@@ -28,7 +26,6 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
-import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -87,16 +84,11 @@ public final class JobFiles {
    * directory.
    */
   public static JobSpec fromUntrustedYaml(String yaml, String source, IntSupplier sites) {
-    return resolve(StatedJobs.fromUntrustedYaml(yaml, source), sites, job -> job);
+    return resolve(StatedJobs.fromUntrustedYaml(yaml, source), sites);
   }
 
   private static JobSpec read(byte[] yaml, Path directory, String source, IntSupplier sites) {
-    return resolve(
-        StatedJobs.withCheckpoint(StatedJob.parse(yaml, source), directory),
-        sites,
-        job ->
-            StatedJobs.withMergedFallbacks(
-                job, read -> StatedJobs.withMergedBase(read, directory)));
+    return resolve(StatedJobs.withCheckpoint(StatedJob.parse(yaml, source), directory), sites);
   }
 
   static BaseImport imported(UnresolvedJob job, Path directory) {
@@ -105,11 +97,9 @@ public final class JobFiles {
         .orElseGet(() -> fromHub(job));
   }
 
-  private static JobSpec resolve(
-      StatedJob stated, IntSupplier sites, UnaryOperator<Submission> moreFallbacks) {
+  private static JobSpec resolve(StatedJob stated, IntSupplier sites) {
     JobSpec resolved = stated.resolve(sites).job();
-    KnownFallbacks.keep(
-        resolved, today -> moreFallbacks.apply(EarlierDefaults.withFallbacks(stated, today)));
+    ReadJobs.keep(resolved, stated);
     return resolved;
   }
 

@@ -4,7 +4,6 @@ import io.tributary.common.model.BlockTensors;
 import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TransformerConfig;
 import java.util.List;
-import java.util.function.UnaryOperator;
 
 /**
  * Names and places of BERT's tensors: queries, keys and values are matrices of their own, and the
@@ -12,19 +11,11 @@ import java.util.function.UnaryOperator;
  * position's.
  *
  * @param prefix where names begin: {@code bert.} in files of a model with a head, else nothing
- * @param matrixOfBias gives the matrix that belongs to a bias
- * @param transposed whether linear layers are (out, in), as PyTorch has them
  * @param gain how a norm's gain is called
  * @param shift how a norm's bias is called
  * @param distilled whether blocks are named as in DistilBERT, which has no token types
  */
-public record BertTensors(
-    String prefix,
-    UnaryOperator<String> matrixOfBias,
-    boolean transposed,
-    String gain,
-    String shift,
-    boolean distilled) {
+public record BertTensors(String prefix, String gain, String shift, boolean distilled) {
   /** Segments that a text may have. */
   public static final int TOKEN_TYPES = 2;
 
@@ -40,23 +31,12 @@ public record BertTensors(
    * @param old whether norms are named as before 2020: gamma and beta
    */
   public static BertTensors named(String prefix, boolean old) {
-    return new BertTensors(
-        prefix,
-        bias -> bias.substring(0, bias.length() - BIAS.length()) + WEIGHT,
-        true,
-        old ? ".gamma" : WEIGHT,
-        old ? ".beta" : BIAS,
-        false);
-  }
-
-  /** Files whose matrices have names that say nothing, stored (in, out). */
-  public static BertTensors anonymous(UnaryOperator<String> matrixOfBias) {
-    return new BertTensors("", matrixOfBias, false, WEIGHT, BIAS, false);
+    return new BertTensors(prefix, old ? ".gamma" : WEIGHT, old ? ".beta" : BIAS, false);
   }
 
   /** The same by DistilBERT's names. */
   public BertTensors ofDistilBert() {
-    return new BertTensors(prefix, matrixOfBias, transposed, gain, shift, true);
+    return new BertTensors(prefix, gain, shift, true);
   }
 
   /** Tells a model's tensors. */
@@ -78,15 +58,14 @@ public record BertTensors(
       List<String> parts =
           distilled ? List.of("q_lin", "k_lin", "v_lin") : List.of("query", "key", "value");
       for (int part = 0; part < parts.size(); part++) {
-        String bias =
-            from + (distilled ? "attention." : "attention.self.") + parts.get(part) + BIAS;
-        to.vector(bias, ModelTensors.bias(names.attentionInput()), part * width, width);
+        String theirs = from + (distilled ? "attention." : "attention.self.") + parts.get(part);
+        to.vector(theirs + BIAS, ModelTensors.bias(names.attentionInput()), part * width, width);
         to.matrix(
-            matrixOfBias.apply(bias),
+            theirs + WEIGHT,
             ModelTensors.weight(names.attentionInput()),
             part * width,
             width,
-            transposed);
+            /* transposed= */ true);
       }
       linear(
           to,
@@ -106,9 +85,8 @@ public record BertTensors(
   }
 
   private void linear(TensorMapping to, String theirs, String ours) {
-    String bias = theirs + BIAS;
-    to.vector(bias, ModelTensors.bias(ours));
-    to.matrix(matrixOfBias.apply(bias), ModelTensors.weight(ours), transposed);
+    to.vector(theirs + BIAS, ModelTensors.bias(ours));
+    to.matrix(theirs + WEIGHT, ModelTensors.weight(ours), /* transposed= */ true);
   }
 
   private void norm(TensorMapping to, String theirs, String ours) {

@@ -11,7 +11,6 @@ import io.tributary.training.pretrained.internal.formats.SourceFiles;
 import io.tributary.training.pretrained.internal.formats.StatedTokens;
 import io.tributary.training.pretrained.internal.formats.TensorFile;
 import io.tributary.training.tokens.TokenizerFile;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.SortedMap;
@@ -119,11 +118,6 @@ public final class Checkpoint implements AutoCloseable {
   /** Opens a base model that {@link BaseFiles} finds. */
   public static Checkpoint of(BaseModel base) {
     return new Checkpoint(SourceFiles.packedIn(BaseFiles.locate(base)));
-  }
-
-  /** Whether the {@code config.json} of a directory names one of the families. */
-  public static boolean isNative(Path directory) {
-    return Families.isNative(HuggingFaceConfig.read(directory.resolve(SourceFiles.CONFIG)));
   }
 
   /** Its family. That of Gemma 3, Mistral, SmolLM3 and Granite is Llama. */

@@ -1,6 +1,5 @@
 package io.tributary.training.pretrained;
 
-import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.BaseVariant;
 import io.tributary.common.model.HeadRules;
@@ -9,15 +8,12 @@ import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
 import io.tributary.training.pretrained.internal.bases.CheckpointModel;
-import io.tributary.training.pretrained.internal.families.BertKind;
 import io.tributary.training.pretrained.internal.families.ModelKind;
 import io.tributary.training.pretrained.internal.families.UnknownKeys;
 import io.tributary.training.pretrained.internal.flat.ClassifierFiles;
 import io.tributary.training.pretrained.internal.flat.WeightAssembly;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import io.tributary.training.pretrained.internal.formats.Malformed;
-import io.tributary.training.pretrained.internal.formats.ModelArchive;
-import io.tributary.training.pretrained.internal.formats.OnnxFile;
 import io.tributary.training.pretrained.internal.formats.SourceFiles;
 import io.tributary.training.pretrained.internal.formats.TensorFile;
 import io.tributary.training.pretrained.internal.heads.StatedClasses;
@@ -25,7 +21,6 @@ import io.tributary.training.tokens.ByteVocabulary;
 import io.tributary.training.tokens.HuggingFaceTextTokenizer;
 import io.tributary.training.tokens.TextTokenizer;
 import io.tributary.training.tokens.TokenizerFile;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -34,8 +29,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Brings pretrained models in: an ONNX file of BERT's kind (all-MiniLM-L6-v2), a jar that holds
- * one, or a Hugging Face directory of the BERT, GPT-2 or Llama kinds.
+ * Brings pretrained models in: a Hugging Face directory of the BERT, GPT-2 or Llama kinds.
  *
  * <p>Files of strangers are read within bounds, and a model comes in whole or is refused by the
  * first of its parts that we do not have: an import that quietly computed something else would be
@@ -49,17 +43,13 @@ public final class PretrainedImport {
   /**
    * Reads a model.
    *
-   * @param from a directory, or a file that ends in {@code .onnx} or {@code .jar}
+   * @param from a directory
    * @throws UserErrorException naming what is missing, malformed or not supported
    */
   public static PretrainedModel read(Path from, ImportOptions options) {
     String name = from.getFileName() == null ? "" : from.getFileName().toString();
     if (Files.isDirectory(from)) {
       return directory(from, name, options);
-    } else if (name.endsWith(".onnx")) {
-      return onnx(from, tokenizerBeside(from, name), name, options);
-    } else if (name.endsWith(".jar")) {
-      return jar(from, name, options);
     }
     throw new UserErrorException(
         UserErrorException.Kind.USAGE,
@@ -67,42 +57,7 @@ public final class PretrainedImport {
             + (Files.exists(from) ? " is nothing that can be imported" : " does not exist")
             + ": give a directory with config.json, "
             + WEIGHTS
-            + " and tokenizer.json, or a file .onnx or .jar");
-  }
-
-  private static PretrainedModel jar(Path from, String name, ImportOptions options) {
-    try (ModelArchive archive = ModelArchive.open(from)) {
-      try {
-        return onnx(archive.model(), archive.tokenizer(), name, options);
-      } catch (UserErrorException e) {
-        throw archive.ofJar(from, e);
-      }
-    }
-  }
-
-  /** {@code NAME.onnx} has {@code NAME-tokenizer.json} or {@code tokenizer.json} beside it. */
-  private static Path tokenizerBeside(Path onnx, String name) {
-    Path own =
-        onnx.resolveSibling(
-            name.substring(0, name.length() - ".onnx".length())
-                + "-"
-                + PretrainedModel.TOKENIZER_FILE);
-    return Files.exists(own) ? own : onnx.resolveSibling(PretrainedModel.TOKENIZER_FILE);
-  }
-
-  private static PretrainedModel onnx(
-      Path model, Path tokenizer, String name, ImportOptions options) {
-    try (OnnxFile onnx = OnnxFile.open(model)) {
-      return assemble(
-          model,
-          onnx.tensors(),
-          BertKind.of(onnx),
-          tokenizer,
-          bytes(tokenizer),
-          name,
-          options,
-          Optional.empty());
-    }
+            + " and tokenizer.json");
   }
 
   private static PretrainedModel directory(Path from, String name, ImportOptions options) {
@@ -199,13 +154,5 @@ public final class PretrainedImport {
         options.freezeEmbeddings() ? TuningRules.frozenEmbeddings() : TuningRules.FULL;
     return Malformed.checked(
         described, () -> kind.parts(options).tuning(tuning).tokenizer(digest).build());
-  }
-
-  private static byte[] bytes(Path tokenizer) {
-    try {
-      return BoundedFile.read(tokenizer, TokenizerFile.MAX_BYTES);
-    } catch (IOException e) {
-      throw Malformed.file(tokenizer, "cannot be read (" + e.getMessage() + ")", e);
-    }
   }
 }

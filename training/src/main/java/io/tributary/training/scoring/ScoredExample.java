@@ -57,11 +57,7 @@ public sealed interface ScoredExample {
 
   /** The tokens that a language model predicted, and the whole answers among them. */
   record Tokens(double loss, long targets, long right, @Nullable RightAnswers answers)
-      implements ScoredExample {
-    public Tokens(double loss, long targets, long right) {
-      this(loss, targets, right, null);
-    }
-  }
+      implements ScoredExample {}
 
   /** A class. The probabilities are empty if there are too many classes for an AUC. */
   @SuppressWarnings("ArrayRecordComponent") // never compared

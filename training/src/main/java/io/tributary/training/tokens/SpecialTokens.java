@@ -23,9 +23,4 @@ public record SpecialTokens(int pad, int unknown, int mask, int begin, int end) 
       }
     }
   }
-
-  /** Whether an id is one of them. */
-  public boolean contains(int id) {
-    return id != NONE && (id == pad || id == unknown || id == mask || id == begin || id == end);
-  }
 }

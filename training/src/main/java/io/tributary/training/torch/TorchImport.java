@@ -97,7 +97,7 @@ public final class TorchImport {
     try {
       return natively.get();
     } catch (UserErrorException refusal) {
-      // Releases gave every variant of these families to transformers.
+      // transformers computes every variant of these families that the built-in engine refuses.
       boolean keepsEngine =
           refusal.getCause() instanceof RefusedKey
               && (LlamaRelative.of(config).isPresent()

@@ -48,16 +48,10 @@ class ChatExamplesTest {
     ObjectNode words = Json.MAPPER.readValue(ByteVocabulary.file(), ObjectNode.class);
     words.set("added_tokens", Json.MAPPER.readTree(added));
     ChatFormat format =
-        new ChatFormat(
-            null,
-            null,
-            ChatFormat.Turn.of("<open>u:", "<close>;"),
-            ChatFormat.Turn.of("<open>a:", "<close>;"),
-            null,
-            null,
-            null,
-            null,
-            null);
+        ChatFormat.builder()
+            .user(ChatFormat.Turn.of("<open>u:", "<close>;"))
+            .assistant(ChatFormat.Turn.of("<open>a:", "<close>;"))
+            .build();
     try (ChatEncoder encoder =
         ChatEncoder.of(
             TokenizerFile.of(Path.of("tokenizer.json"), Json.MAPPER.writeValueAsBytes(words)),
@@ -74,7 +68,8 @@ class ChatExamplesTest {
               0),
           conversations::get,
           encoder,
-          context);
+          context,
+          false);
     }
   }
 

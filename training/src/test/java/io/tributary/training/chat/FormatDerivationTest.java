@@ -37,13 +37,15 @@ class FormatDerivationTest {
     ChatFormat format =
         new ChatFormat(
             "<s>",
-            new Turn("{{\"", "\\\n", trim, null),
-            new Turn("[u]", "%}", !trim, null),
+            new Turn("{{\"", "\\\n", trim, null, null),
+            new Turn("[u]", "%}", !trim, null, null),
             Turn.of("[a]\t", "<e>\n"),
             "</s>",
             hasDefault && !inUser ? "Be kind." : null,
             inUser,
             reasoning,
+            null,
+            null,
             null);
     assertThat(
             FormatDerivation.of(

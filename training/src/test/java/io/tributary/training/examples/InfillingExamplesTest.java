@@ -129,7 +129,7 @@ class InfillingExamplesTest {
 
   @Test
   void aTokenizerWithoutSentinelsIsRefused() {
-    TokenMarks none = new TokenMarks(1000, 5, 6, 7, -1, 0, new int[0], new int[0]);
+    TokenMarks none = new TokenMarks(1000, 5, 6, 7, -1, 0, 1, new int[0], new int[0]);
     assertThatThrownBy(
             () -> new InfillingExamples(TextTokens.ofIds(new int[99]), none, 16, 0.1, 0.1, 1))
         .hasMessageContaining("no sentinels")

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class LabelledExamplesTest {
   private static final int LENGTH = 6;
   private static final TokenMarks MARKS =
-      new TokenMarks(1000, 900, 901, 902, -1, 0, new int[] {901}, new int[] {902});
+      new TokenMarks(1000, 900, 901, 902, -1, 0, 1, new int[] {901}, new int[] {902});
 
   private static TokenBatch batch() {
     return TokenBatch.of(

@@ -20,7 +20,7 @@ class MaskedExamplesTest {
           .repeat(200)
           .getBytes(StandardCharsets.UTF_8);
   private static final TokenMarks WORDS =
-      new TokenMarks(1000, 900, 901, 902, -1, 0, new int[] {901}, new int[] {902});
+      new TokenMarks(1000, 900, 901, 902, -1, 0, 1, new int[] {901}, new int[] {902});
 
   private static TransformerConfig encoder(int vocabulary) {
     return new TransformerConfig(vocabulary, 4, 1, 1, 4, LENGTH)
@@ -147,7 +147,7 @@ class MaskedExamplesTest {
 
   @Test
   void aTokenizerWithoutAMaskIsRefused() {
-    TokenMarks none = new TokenMarks(1000, -1, -1, -1, -1, 0, new int[0], new int[0]);
+    TokenMarks none = new TokenMarks(1000, -1, -1, -1, -1, 0, 1, new int[0], new int[0]);
     assertThatThrownBy(
             () -> new MaskedExamples(TextTokens.ofIds(new int[99]), none, LENGTH, 0.1, 0.1, 1))
         .hasMessageContaining("no mask token");

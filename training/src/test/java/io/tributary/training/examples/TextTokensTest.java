@@ -8,7 +8,7 @@ class TextTokensTest {
   @Test
   void bytesAreUnsigned() {
     TextTokens text = TextTokens.ofBytes(new byte[] {1, (byte) 200});
-    assertThat(text.length()).isEqualTo(2);
+    assertThat(text.size()).isEqualTo(2);
     assertThat(text.token(1)).isEqualTo(200);
   }
 }

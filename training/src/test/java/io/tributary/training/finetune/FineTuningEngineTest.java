@@ -469,7 +469,9 @@ class FineTuningEngineTest {
 
   @Test
   void whatCannotFitIsRefusedWithTheNeedAndTheLimit() {
-    MemoryNeed need = new MemoryNeed("it", 500L << 20, 300L << 20, 50L << 20);
+    MemoryNeed need =
+        new MemoryNeed(
+            "it", 500L << 20, 300L << 20, 50L << 20, MemoryNeed.Engine.DL4J, Long.MAX_VALUE);
     long gib = 1L << 30;
     need.require(1, new MemoryLimits(2 * gib, gib, gib));
     assertThatThrownBy(() -> need.require(1, new MemoryLimits(gib, gib, gib)))

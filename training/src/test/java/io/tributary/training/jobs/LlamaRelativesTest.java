@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.common.base.PyTorchDescription;
 import io.tributary.common.base.StatedJob;
-import io.tributary.common.base.Submission;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.Json;
@@ -34,7 +34,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
@@ -67,20 +66,13 @@ class LlamaRelativesTest {
 
   @ParameterizedTest
   @MethodSource("types")
-  void olderSitesJobsAndWeightsKeepPyTorch(String type) throws IOException {
+  void weightsThatWereTrainedOnPyTorchKeepIt(String type) throws IOException {
     StatedJob stated = stated(type, "");
-    Submission today =
-        StatedJobs.submission(stated, () -> 2, any -> Optional.empty(), Optional.empty());
-    assertThat(today.job().model().base().variant().decoder().type()).isEqualTo(type);
-    JobSpec older = stated(type, ", defaults: 0.3.0").resolve(() -> 2).job();
-    assertThat(today.fallbacks())
-        .startsWith(stated(type, ", defaults: 0.4.0").resolve(() -> 2).job());
-    assertThat(today.fallbacks().stream().skip(1))
-        .contains(older)
-        .allMatch(job -> job.model().base().architecture().type().equals(type));
-    Optional<Submission> begun = Optional.of(new Submission(older, List.of()));
-    assertThat(StatedJobs.submission(stated, () -> 2, any -> Optional.empty(), begun).job())
-        .isEqualTo(older);
+    assertThat(stated.resolve(() -> 2).job().model().base().variant().decoder().type())
+        .isEqualTo(type);
+    JobSpec older =
+        stated.on(PyTorchDescription.describe(stated.pretrained())).resolve(() -> 2).job();
+    assertThat(older.model().base().architecture().type()).isEqualTo(type);
     StatedJob continued =
         stated(type + ", initial-weights: " + "a".repeat(64), "").startingFrom(older.modelConfig());
     assertThat(continued.resolve(() -> 2).job().model().base()).isEqualTo(older.model().base());

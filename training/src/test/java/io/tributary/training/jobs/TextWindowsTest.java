@@ -3,15 +3,14 @@ package io.tributary.training.jobs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tributary.common.base.PyTorchDescription;
 import io.tributary.common.base.StatedJob;
-import io.tributary.common.base.Submission;
 import io.tributary.common.job.JobSpec;
 import io.tributary.training.pretrained.FamilyCheckpoints;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -71,18 +70,16 @@ class TextWindowsTest {
   }
 
   @Test
-  void aDefaultPrefixFallsBackButAnInheritedOneDoesNot() throws IOException {
-    Submission first =
-        StatedJobs.submission(
-            stated(E5, CLASSES), () -> 2, any -> Optional.empty(), Optional.empty());
-    assertThat(first.fallbacks()).isNotEmpty().allMatch(job -> job.model().head().prefix() == null);
+  void initialWeightsKeepTheirPrefixOrTheirLackOfOne() throws IOException {
     StatedJob next = stated(E5 + ", initial-weights: " + "a".repeat(64), CLASSES);
-    assertThat(prefix(next.startingFrom(first.fallbacks().get(0).modelConfig()))).isNull();
-    Submission second =
-        StatedJobs.submission(
-            next, () -> 2, any -> Optional.of(first.job().modelConfig()), Optional.empty());
-    assertThat(second.job().model().head().prefix()).isEqualTo("query: ");
-    assertThat(second.fallbacks()).noneMatch(job -> job.model().head().prefix() == null);
+    JobSpec with = stated(E5, CLASSES).resolve(() -> 2).job();
+    JobSpec without = stated(E5 + ", head: {prefix: ''}", CLASSES).resolve(() -> 2).job();
+    assertThat(prefix(next.startingFrom(with.modelConfig()))).isEqualTo("query: ");
+    assertThat(prefix(next.startingFrom(without.modelConfig()))).isNull();
+  }
+
+  private static JobSpec onPyTorch(StatedJob stated) {
+    return stated.on(PyTorchDescription.describe(stated.pretrained())).resolve(() -> 2).job();
   }
 
   @Test
@@ -106,22 +103,12 @@ class TextWindowsTest {
   }
 
   @Test
-  void olderSitesJobsAndWeightsKeepCutTextsAndPyTorch() throws IOException {
+  void weightsThatWereTrainedOnPyTorchKeepIt() throws IOException {
     StatedJob stated = stated("modern", CLASSES);
-    Submission today =
-        StatedJobs.submission(stated, () -> 2, any -> Optional.empty(), Optional.empty());
-    JobSpec older = today.fallbacks().get(0);
-    assertThat(today.job().model().base().architecture()).isNull();
+    JobSpec older = onPyTorch(stated);
+    assertThat(stated.resolve(() -> 2).job().model().base().architecture()).isNull();
     assertThat(older.model().base().architecture().type()).isEqualTo("modernbert");
-    assertThat(older.model().head().window()).isNull();
-    assertThat(
-            StatedJobs.submission(
-                    stated,
-                    () -> 2,
-                    any -> Optional.empty(),
-                    Optional.of(new Submission(older, List.of())))
-                .job())
-        .isEqualTo(older);
+
     assertThat(
             stated("modern, initial-weights: " + "a".repeat(64), CLASSES)
                 .startingFrom(older.modelConfig())
@@ -134,18 +121,16 @@ class TextWindowsTest {
 
   @ParameterizedTest
   @CsvSource({"classifier_activation, silu", "position_embedding_type, relative_key_query"})
-  void aVariantThatReleasesGaveToPyTorchFallsBackToItWithItsWindow(String key, String value)
+  void aVariantOfModernBertCanBeDescribedForEitherEngine(String key, String value)
       throws IOException {
     Path config =
         FamilyCheckpoints.write("modernbert", 2, directory.resolve(value)).resolve("config.json");
     Files.writeString(
         config, Files.readString(config).replace("{", "{\"%s\": \"%s\",".formatted(key, value)));
-    Submission today =
-        StatedJobs.submission(
-            stated(value, CLASSES), () -> 2, any -> Optional.empty(), Optional.empty());
-    assertThat(today.job().model().base().variant().modernBert().siluHead())
+    StatedJob stated = stated(value, CLASSES);
+    assertThat(stated.resolve(() -> 2).job().model().base().variant().modernBert().siluHead())
         .isEqualTo(value.equals("silu"));
-    JobSpec older = today.fallbacks().get(0);
+    JobSpec older = onPyTorch(stated);
     assertThat(older.model().base().architecture().type()).isEqualTo("modernbert");
     assertThat(older.model().head().window()).isEqualTo(162);
   }

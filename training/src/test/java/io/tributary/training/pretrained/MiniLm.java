@@ -1,13 +1,11 @@
 package io.tributary.training.pretrained;
 
-import java.io.IOException;
-import java.net.URISyntaxException;
-import java.net.URL;
+import io.tributary.training.hub.Hub;
 import java.nio.file.Path;
 import java.util.List;
 
-/** The jar of all-MiniLM-L6-v2 on the test class path, and sentences to try it on. */
-final class MiniLm {
+/** all-MiniLM-L6-v2 from the hub, and sentences to try it on. */
+public final class MiniLm {
   /** Of different lengths, scripts and subjects; the last ones are long. */
   static final List<String> SENTENCES =
       List.of(
@@ -44,13 +42,22 @@ final class MiniLm {
 
   private MiniLm() {}
 
-  static Path jar() throws IOException {
-    URL model = MiniLm.class.getResource("/all-minilm-l6-v2.onnx");
-    String jar = model.getPath().substring(0, model.getPath().indexOf('!'));
-    try {
-      return Path.of(new java.net.URI(jar));
-    } catch (URISyntaxException e) {
-      throw new IOException(jar, e);
-    }
+  /** Its checkpoint and tokenizer. */
+  public static Path directory() {
+    return Hub.fromEnvironment()
+        .fetch(
+            "sentence-transformers/all-MiniLM-L6-v2",
+            "1110a243fdf4706b3f48f1d95db1a4f5529b4d41",
+            (file, done, total) -> {})
+        .directory();
+  }
+
+  /** The same model as others have converted it, for an independent runtime. */
+  static Path onnx() {
+    String file = "onnx/model.onnx";
+    return Hub.fromEnvironment()
+        .fetchFiles(
+            "Xenova/all-MiniLM-L6-v2", "751bff37182d3f1213fa05d7196b954e230abad9", List.of(file))
+        .resolve(file);
   }
 }

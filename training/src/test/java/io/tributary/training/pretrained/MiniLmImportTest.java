@@ -13,7 +13,6 @@ import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.ModelEngines;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.TokenBatch;
-import io.tributary.training.pretrained.internal.formats.ModelArchive;
 import io.tributary.training.tokens.HuggingFaceTextTokenizer;
 import io.tributary.training.tokens.TextTokenizer;
 import java.nio.file.Path;
@@ -28,8 +27,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * all-MiniLM-L6-v2 from its jar: what the mapped weights compute is what ONNX Runtime computes from
- * the file itself.
+ * all-MiniLM-L6-v2 from the hub: what the mapped weights compute is what ONNX Runtime computes from
+ * its ONNX file.
  */
 @Tag("slow")
 class MiniLmImportTest {
@@ -44,14 +43,13 @@ class MiniLmImportTest {
 
   @BeforeAll
   static void importIt() throws Exception {
-    model = PretrainedImport.read(MiniLm.jar(), ImportOptions.DEFAULTS);
+    model = PretrainedImport.read(MiniLm.directory(), ImportOptions.DEFAULTS);
     model.write(directory.resolve("model"));
     tokenizer = HuggingFaceTextTokenizer.open(directory.resolve("model/tokenizer.json"));
-    try (ModelArchive archive = ModelArchive.open(MiniLm.jar());
-        OrtEnvironment environment = OrtEnvironment.getEnvironment();
+    try (OrtEnvironment environment = OrtEnvironment.getEnvironment();
         OrtSession.SessionOptions options = new OrtSession.SessionOptions()) {
       options.setIntraOpNumThreads(1); // more threads spin while they wait for a busy core
-      try (OrtSession session = environment.createSession(archive.model().toString(), options)) {
+      try (OrtSession session = environment.createSession(MiniLm.onnx().toString(), options)) {
         for (String sentence : MiniLm.SENTENCES) {
           TokenWindow window = TokenWindow.of(tokenizer, 128, sentence);
           THEIRS.put(sentence, OnnxSentences.embedding(environment, session, window));
@@ -67,7 +65,7 @@ class MiniLmImportTest {
   }
 
   @Test
-  void itsPartsAreThoseOfItsGraph() {
+  void itsPartsAreThoseOfItsConfiguration() {
     TransformerConfig config = model.config();
     assertThat(config.vocabularySize()).isEqualTo(30522);
     assertThat(config.width()).isEqualTo(384);
@@ -81,9 +79,10 @@ class MiniLmImportTest {
     assertThat(config.feedForward().kind()).isEqualTo(FeedForwardRules.Kind.GELU_ERF);
     assertThat(config.head().kind()).isEqualTo(HeadRules.Kind.MASKED_LM);
     assertThat(config.tokenizer()).isEqualTo(tokenizer.digest());
-    assertThat(model.leftOut()).isEmpty();
+    assertThat(model.leftOut())
+        .containsExactlyInAnyOrder("pooler.dense.bias", "pooler.dense.weight");
     assertThat(model.fresh()).isEmpty();
-    // Those of the file but the second token type's, since the first is part of the positions.
+    // Those of the encoder but the second token type's, since the first is part of the positions.
     assertThat(config.layout().parameterCount()).isEqualTo(22_565_376 - 2 * 384);
   }
 
@@ -107,7 +106,7 @@ class MiniLmImportTest {
     ImportOptions options =
         new ImportOptions(
             HeadRules.Kind.CLASSIFICATION, width, HeadRules.Pooling.MEAN, 128, false, 42);
-    PretrainedModel pooled = PretrainedImport.read(MiniLm.jar(), options);
+    PretrainedModel pooled = PretrainedImport.read(MiniLm.directory(), options);
     int classifier = (int) pooled.config().layout().tensor("classifier.weight").offset();
     for (int row = 0; row < width; row++) {
       for (int column = 0; column < width; column++) {

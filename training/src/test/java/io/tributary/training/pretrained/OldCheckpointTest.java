@@ -7,6 +7,8 @@ import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.store.Json;
 import io.tributary.training.jobs.JobFiles;
+import io.tributary.training.pretrained.internal.families.Families;
+import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import io.tributary.training.pretrained.internal.formats.SourceFiles;
 import io.tributary.training.pretrained.internal.formats.TensorFile;
 import io.tributary.training.pretrained.internal.formats.WeightFormat;
@@ -133,7 +135,7 @@ class OldCheckpointTest {
   @Test
   void onlyTheKeysOfBertStandForAMissingModelType() throws IOException {
     Path config = old.resolve("config.json");
-    assertThat(Checkpoint.isNative(old)).isTrue();
+    assertThat(Families.isNative(HuggingFaceConfig.read(old.resolve("config.json")))).isTrue();
     for (String other :
         List.of(
             CONFIG.replace("\"type_vocab_size\":2", "\"type_vocab_size\":1"),
@@ -141,7 +143,9 @@ class OldCheckpointTest {
             CONFIG.replace("{", "{\"embedding_size\":4,"),
             CONFIG.replace("{", "{\"architectures\":[\"ElectraModel\"],"))) {
       Files.writeString(config, other);
-      assertThat(Checkpoint.isNative(old)).as(other).isFalse();
+      assertThat(Families.isNative(HuggingFaceConfig.read(old.resolve("config.json"))))
+          .as(other)
+          .isFalse();
     }
   }
 }

@@ -7,15 +7,12 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.random.CounterRandom;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
-import java.util.zip.ZipEntry;
-import java.util.zip.ZipOutputStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -186,33 +183,6 @@ class PretrainedRefusalTest {
   }
 
   @Test
-  void refusesAJarWithoutExactlyOneModel() throws IOException {
-    Path jar = directory.resolve("model.jar");
-    try (OutputStream out = Files.newOutputStream(jar);
-        ZipOutputStream zip = new ZipOutputStream(out)) {
-      zip.putNextEntry(new ZipEntry("a.onnx"));
-      zip.putNextEntry(new ZipEntry("b.onnx"));
-    }
-    refuses(jar, ImportOptions.DEFAULTS, "more than one file that ends in .onnx");
-    Files.writeString(jar, "no jar");
-    refuses(jar, ImportOptions.DEFAULTS, "model.jar: is not a jar");
-  }
-
-  @Test
-  void namesTheJarAndNotWhereItWasUnpacked() throws IOException {
-    Path jar = directory.resolve("model.jar");
-    try (OutputStream out = Files.newOutputStream(jar);
-        ZipOutputStream zip = new ZipOutputStream(out)) {
-      zip.putNextEntry(new ZipEntry("a.onnx"));
-      zip.write(new OnnxWriter().floats("weight", List.of(1), 1).bytes());
-      zip.putNextEntry(new ZipEntry("a-tokenizer.json"));
-    }
-    assertThatThrownBy(() -> PretrainedImport.read(jar, ImportOptions.DEFAULTS))
-        .isInstanceOf(UserErrorException.class)
-        .hasMessageStartingWith(jar + "/model.onnx: the matrix embeddings");
-  }
-
-  @Test
   @Tag("slow")
   void damagedConfigurationsAreReadOrRefused() throws IOException {
     int refused = 0;
@@ -251,11 +221,5 @@ class PretrainedRefusalTest {
     String other = VALUES.get(random.nextInt(VALUES.size()));
     return (config.substring(0, value.start()) + other + config.substring(value.end()))
         .getBytes(StandardCharsets.UTF_8);
-  }
-
-  @Test
-  void refusesAnOnnxFileOfAnotherKind() throws IOException {
-    Path onnx = new OnnxWriter().floats("weight", List.of(1), 1).write(directory.resolve("m.onnx"));
-    refuses(onnx, ImportOptions.DEFAULTS, "embeddings.word_embeddings.weight is missing");
   }
 }

@@ -92,7 +92,7 @@ class ScoredRecordsTest {
                           (int) row[0],
                           Arrays.copyOfRange(row, 1, row.length));
                   case REGRESSION -> new ScoredExample.Value(0, row[0], row[1]);
-                  default -> new ScoredExample.Tokens(row[0], (long) row[1], (long) row[2]);
+                  default -> new ScoredExample.Tokens(row[0], (long) row[1], (long) row[2], null);
                 })
         .toList();
   }
@@ -156,7 +156,7 @@ class ScoredRecordsTest {
         loss ->
             new ScoredRecords(
                 Objective.LANGUAGE_MODEL,
-                Collections.nCopies(50, List.of(new ScoredExample.Tokens(loss, 1, 0))));
+                Collections.nCopies(50, List.of(new ScoredExample.Tokens(loss, 1, 0, null))));
     assertThat(model.apply(2).minus(model.apply(2.000001), Metric.LOSS).verdict())
         .isEqualTo(Difference.Verdict.WITHIN_CHANCE);
     assertThat(model.apply(2).minus(model.apply(2.01), Metric.LOSS).verdict())
@@ -169,7 +169,7 @@ class ScoredRecordsTest {
         loss ->
             new ScoredRecords(
                 Objective.LANGUAGE_MODEL,
-                Collections.nCopies(50, List.of(new ScoredExample.Tokens(loss, 1, 1))));
+                Collections.nCopies(50, List.of(new ScoredExample.Tokens(loss, 1, 1, null))));
     assertThat(
             tokens.apply(0.0002).minus(tokens.apply(0), Metric.LOSS).sentence("one", "the other"))
         .isEqualTo("By loss, the difference from the other is negligible: +0.00020.");

@@ -29,7 +29,10 @@ class ByteTokenizerTest {
   void noTextHoldsASpecialToken(@ForAll String text) {
     for (int id : tokenizer.encode(text)) {
       assertThat(id).isLessThan(ByteTokenizer.FIRST_SENTINEL);
-      assertThat(tokenizer.special().contains(id)).isFalse();
+      SpecialTokens special = tokenizer.special();
+      assertThat(id)
+          .isNotIn(
+              special.pad(), special.unknown(), special.mask(), special.begin(), special.end());
     }
   }
 

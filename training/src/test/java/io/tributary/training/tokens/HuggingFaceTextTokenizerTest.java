@@ -6,29 +6,22 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.random.CounterRandom;
+import io.tributary.training.pretrained.MiniLm;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class HuggingFaceTextTokenizerTest {
   @TempDir Path directory;
 
-  private Path miniLm() throws IOException {
-    Path file = directory.resolve("tokenizer.json");
-    try (InputStream in =
-        HuggingFaceTextTokenizerTest.class.getResourceAsStream(
-            "/all-minilm-l6-v2-tokenizer.json")) {
-      Files.copy(in, file);
-    }
-    return file;
-  }
-
   @Test
+  @Tag("slow")
   void encodesAsMiniLmDoes() throws IOException {
-    try (TextTokenizer tokenizer = HuggingFaceTextTokenizer.open(miniLm())) {
+    try (TextTokenizer tokenizer =
+        HuggingFaceTextTokenizer.open(MiniLm.directory().resolve("tokenizer.json"))) {
       // By hand from its vocabulary: hello 7592, world 2088, ! 999; ##ing 2075 after tokeni.
       assertThat(tokenizer.encode("Hello, world!")).containsExactly(7592, 1010, 2088, 999);
       assertThat(tokenizer.encode("")).isEmpty();
@@ -42,7 +35,7 @@ class HuggingFaceTextTokenizerTest {
 
   @Test
   void digestIsTheFilesSha256() throws Exception {
-    Path file = miniLm();
+    Path file = Files.writeString(directory.resolve("t.json"), TokenizerFiles.WORD_PIECE);
     byte[] sha256 =
         java.security.MessageDigest.getInstance("SHA-256").digest(Files.readAllBytes(file));
     try (TextTokenizer tokenizer = HuggingFaceTextTokenizer.open(file)) {

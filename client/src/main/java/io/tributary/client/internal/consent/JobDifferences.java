@@ -5,7 +5,6 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.JobStudy;
 import io.tributary.common.job.internal.keys.JobKeys;
-import io.tributary.common.older.StatedTimes;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -40,7 +39,7 @@ public final class JobDifferences {
   }
 
   private static JsonNode keys(JobSpec job) {
-    return JobKeys.of(JobStudy.without(StatedTimes.unmarked(job)));
+    return JobKeys.of(JobStudy.without(job));
   }
 
   private static String between(JsonNode before, JsonNode now) {

@@ -16,7 +16,6 @@ import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.policy.FileDigests;
-import io.tributary.common.policy.UpdateLimits;
 import io.tributary.common.program.Release;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.program.Trait;
@@ -130,7 +129,8 @@ public final class JobMeter {
         throw policy.maxHours() == null
             ? e
             : new TaskRefusedException(
-                UpdateLimits.HOURS_USED_UP + " of " + policy.maxHours(), Outlook.LASTING.cause(e));
+                "the job has used up this site's policy.max-hours of " + policy.maxHours(),
+                Outlook.LASTING.cause(e));
       } finally {
         DurableFiles.writeOwnerOnly(
             file,

@@ -8,7 +8,6 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Statistics;
-import io.tributary.common.job.TaskJobs;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.Feature;
 import io.tributary.common.policy.FileDigests;
@@ -133,7 +132,7 @@ public final class PolicyChecks {
   }
 
   /** Whether {@code policy.models} rules the job out. */
-  public static boolean lacksModel(SitePolicy policy, JobSpec job) {
+  private static boolean lacksModel(SitePolicy policy, JobSpec job) {
     ExternalConfig external = job.model().external();
     return policy.models() != null
         && RoundProgram.of(job).evaluation() == RoundProgram.Evaluation.VALIDATION
@@ -150,10 +149,7 @@ public final class PolicyChecks {
     return policy.jobs() != null && !allows(policy.jobs(), job.name(), FileDigests.naming(job));
   }
 
-  /**
-   * Whether the policy objects to what other defaults would change: the job's digest, its bytes, or
-   * a table's exact sums.
-   */
+  /** Whether the policy objects to the job's digest, its rounds, its bytes or its exact sums. */
   public static boolean exceedsALimit(SitePolicy policy, JobSpec job) {
     return isUnlisted(policy, job)
         || ReleasePolicy.objectionToSolving(policy, givesStatistics(policy), job).isPresent()
@@ -176,7 +172,7 @@ public final class PolicyChecks {
   }
 
   public static boolean lets(SitePolicy policy, String metric) {
-    return policy.metrics() == null || policy.metrics().contains(TaskJobs.metric(metric));
+    return policy.metrics() == null || policy.metrics().contains(metric);
   }
 
   /** Why this site's update would be hidden among too few, if so. */

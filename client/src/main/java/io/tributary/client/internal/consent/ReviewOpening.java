@@ -1,9 +1,9 @@
 package io.tributary.client.internal.consent;
 
-import io.tributary.client.PrivacyAccount;
 import io.tributary.client.UpdateExplanation;
 import io.tributary.client.internal.analysis.ReleaseGate;
 import io.tributary.client.internal.terms.MetricNames;
+import io.tributary.client.internal.terms.PrivateTerms;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.exchange.JobNoise;
@@ -97,7 +97,7 @@ public final class ReviewOpening {
             "This site adds noise, which limits what the job reveals of any one record (differential privacy, epsilon %s, delta %s). The number of records is not protected."
                 .formatted(
                     Sheet.number(job.privacy().epsilon()),
-                    PrivacyAccount.shown(job.privacy().delta())));
+                    PrivateTerms.shown(job.privacy().delta())));
         new JobNoise(job).trust().ifPresent(sentences::add);
         DraftedSettings.caveat(DraftedSettings.of(job)).ifPresent(sentences::add);
       }

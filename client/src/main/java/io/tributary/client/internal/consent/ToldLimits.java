@@ -1,43 +1,37 @@
 package io.tributary.client.internal.consent;
 
 import com.google.protobuf.ByteString;
-import io.tributary.client.Approvals;
 import io.tributary.client.SitePolicy;
 import io.tributary.client.internal.analysis.ReleasePolicy;
 import io.tributary.client.internal.terms.DatasetNames;
 import io.tributary.client.internal.terms.SiteDatasets;
-import io.tributary.common.audit.Audit;
-import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.v1.DatasetLimits;
 import io.tributary.common.wire.v1.SiteLimits;
-import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
 
 /**
- * Collects the limits by which a coordinator plans while this site is away. They hold no name that
- * the site does not list, and nothing of its data.
- *
- * @param home null in a simulation
+ * Collects the limits by which a plan says what would let this site in, also while it is away. They
+ * hold no name that the site does not list, and nothing of its data.
  */
-public record ToldLimits(SiteDatasets datasets, @Nullable Path home)
-    implements Supplier<SiteLimits> {
-  /** Bounds approvals, pinned jobs and pinned models each, so that the message fits one frame. */
+public record ToldLimits(SiteDatasets datasets) implements Supplier<SiteLimits> {
+  /** Bounds pinned jobs and pinned models each, so that the message fits one frame. */
   private static final int MAX_DIGESTS = 192;
 
   @Override
   public SiteLimits get() {
-    SiteLimits.Builder all =
-        SiteLimits.newBuilder().addAllApprovedJobs(digests(approved(), MAX_DIGESTS));
+    SiteLimits.Builder all = SiteLimits.newBuilder();
     datasets
         .byName()
         .forEach(
             (name, entry) -> {
-              DatasetLimits.Builder limits = of(entry.policy());
+              DatasetLimits.Builder limits =
+                  of(entry.policy(), MAX_DIGESTS / datasets.byName().size());
               if (limits.build().equals(DatasetLimits.getDefaultInstance())) {
                 return;
               }
@@ -49,8 +43,13 @@ public record ToldLimits(SiteDatasets datasets, @Nullable Path home)
     return all.build();
   }
 
-  private DatasetLimits.Builder of(SitePolicy policy) {
-    int share = MAX_DIGESTS / datasets.byName().size();
+  /** Returns the limits of a simulated site, whose one data set has the job's name for it. */
+  public static SiteLimits simulated(SitePolicy policy, JobSpec job) {
+    String name = Objects.requireNonNullElse(job.dataset(), DatasetNames.DEFAULT);
+    return SiteLimits.newBuilder().addDatasets(of(policy, MAX_DIGESTS).setName(name)).build();
+  }
+
+  private static DatasetLimits.Builder of(SitePolicy policy, int share) {
     DatasetLimits.Builder limits =
         DatasetLimits.newBuilder()
             .addAllJobs(digests(policy.jobs(), share))
@@ -62,28 +61,12 @@ public record ToldLimits(SiteDatasets datasets, @Nullable Path home)
     return limits;
   }
 
-  private List<String> approved() {
-    try {
-      return home == null || !datasets.hasSteward()
-          ? List.of()
-          : new ApprovalFiles(home, Audit.NONE)
-              .list().stream()
-                  .filter(job -> job.state().equals("approved"))
-                  .map(Approvals.Entry::digest)
-                  .toList();
-    } catch (UserErrorException e) {
-      LoggerFactory.getLogger(ToldLimits.class).warn("{}", e.getMessage());
-      return List.of();
-    }
-  }
-
+  /** Tells a list whole or not at all, since a plan takes what it lacks for refused. */
   private static List<ByteString> digests(@Nullable List<String> entries, int max) {
     return entries == null
+            || entries.size() > max
+            || !entries.stream().allMatch(entry -> entry.matches("[0-9a-f]{64}"))
         ? List.of()
-        : entries.stream()
-            .filter(entry -> entry.matches("[0-9a-f]{64}"))
-            .limit(max)
-            .map(hex -> Digest.fromHex(hex).toProto())
-            .toList();
+        : entries.stream().map(hex -> Digest.fromHex(hex).toProto()).toList();
   }
 }

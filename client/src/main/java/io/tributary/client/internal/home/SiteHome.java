@@ -62,22 +62,8 @@ public record SiteHome(Path models, Path outbox, Path receipts, Path log) {
   /** Homes without the file are older than the choice: all of them trained with one thread. */
   private static final int THREADS_OF_OLDER_HOMES = 1;
 
-  private static final String LAYOUT_VERSION = "tributary-site-3\n";
-
-  /**
-   * Its privacy account and its guards name data sets, or it has runs of a former root. Layout 3
-   * knows neither.
-   */
-  private static final String LAYOUT_4 = "tributary-site-4\n";
-
-  /** Its privacy account has scores, or the plans of noisy heads. */
-  private static final String LAYOUT_5 = "tributary-site-5\n";
-
-  /** Its privacy account has a plan whose shared noise opens only totals. */
-  private static final String LAYOUT_6 = "tributary-site-6\n";
-
-  /** Its privacy account has a plan of joint steps with shared noise. */
-  private static final String LAYOUT_7 = "tributary-site-7\n";
+  /** Each layout from 3 on only added to the one before, so such a home needs only this number. */
+  private static final String LAYOUT_VERSION = "tributary-site-7\n";
 
   /** Had no account; it is upgraded. */
   private static final String OLDER_LAYOUT = "tributary-site-2\n";
@@ -103,36 +89,6 @@ public record SiteHome(Path models, Path outbox, Path receipts, Path log) {
       return home;
     } catch (IOException e) {
       throw unusable("home " + path + " cannot be prepared", e);
-    }
-  }
-
-  /** Raises the layout of an opened home, before anything is stored that layout 3 does not know. */
-  public static void requireLayout4(Path home) {
-    raiseLayout(home, LAYOUT_4);
-  }
-
-  /** The same for what layout 4 does not know. */
-  public static void requireLayout5(Path home) {
-    raiseLayout(home, LAYOUT_5);
-  }
-
-  /** The same for what layout 5 does not know. */
-  public static void requireLayout6(Path home) {
-    raiseLayout(home, LAYOUT_6);
-  }
-
-  /** The same for what layout 6 does not know. */
-  public static void requireLayout7(Path home) {
-    raiseLayout(home, LAYOUT_7);
-  }
-
-  private static void raiseLayout(Path home, String layout) {
-    try {
-      if (Files.readString(home.resolve(LAYOUT)).compareTo(layout) < 0) {
-        DurableFiles.writeOwnerOnly(home.resolve(LAYOUT), layout.getBytes(StandardCharsets.UTF_8));
-      }
-    } catch (IOException e) {
-      throw unusable("home " + home + " cannot be prepared", e);
     }
   }
 
@@ -360,17 +316,19 @@ public record SiteHome(Path models, Path outbox, Path receipts, Path log) {
               + " is the site's home, delete this one file and start again: it is made anew, and"
               + " the waiting update, receipts and logs stay as they are. Nothing was changed");
     }
-    if (found.length() > LAYOUT_VERSION.length() || found.compareTo(LAYOUT_7) > 0) {
+    if (found.length() > LAYOUT_VERSION.length() || found.compareTo(LAYOUT_VERSION) > 0) {
       throw new UserErrorException(
           Kind.REFUSED,
           "home %s has layout %s, newer than this program's %s: use the newer program that wrote it. Nothing was changed"
-              .formatted(home, found.strip(), LAYOUT_7.strip()));
-    } else if (found.compareTo(LAYOUT_VERSION) < 0) {
+              .formatted(home, found.strip(), LAYOUT_VERSION.strip()));
+    } else if (found.compareTo(OLDER_LAYOUT) < 0) {
       throw new UserErrorException(
           Kind.REFUSED,
           ("home %s has layout %s but this program writes %s: choose another directory for home;"
                   + " nothing in this one was changed")
               .formatted(home, found.strip(), LAYOUT_VERSION.strip()));
+    } else if (!found.equals(LAYOUT_VERSION)) {
+      DurableFiles.writeOwnerOnly(layout, LAYOUT_VERSION.getBytes(StandardCharsets.UTF_8));
     }
   }
 }

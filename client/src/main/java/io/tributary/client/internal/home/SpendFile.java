@@ -275,10 +275,6 @@ public final class SpendFile {
     this.file = directory.resolve("spend");
   }
 
-  public Path home() {
-    return directory.getParent();
-  }
-
   /** Whether nothing was ever written here but what {@link #create} had begun. */
   boolean isUnmade() {
     return Files.notExists(directory.resolve("head")) && Files.notExists(directory.resolve("runs"));

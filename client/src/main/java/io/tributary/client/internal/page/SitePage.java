@@ -5,7 +5,6 @@ import static io.tributary.common.page.Sheet.row;
 
 import io.tributary.client.ClientCore;
 import io.tributary.client.ClientStatus;
-import io.tributary.client.PrivacyAccount;
 import io.tributary.client.SiteConfig;
 import io.tributary.client.UpdateExplanation;
 import io.tributary.client.data.DataSource;
@@ -20,6 +19,7 @@ import io.tributary.client.internal.storage.HomeStorage;
 import io.tributary.client.internal.task.ClientTasks;
 import io.tributary.client.internal.terms.DatasetNames;
 import io.tributary.client.internal.terms.MetricNames;
+import io.tributary.client.internal.terms.PrivateTerms;
 import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.UpdateTerms;
 import io.tributary.common.access.Role;
@@ -138,7 +138,7 @@ public final class SitePage implements PageServer.Subject {
   private Sheet sheet(ClientStatus status, ClientTasks tasks, HomeStorage storage)
       throws IOException {
     String mostSpent = storage.account(site).mostSpentDataset();
-    PrivacyAccount.Statement budget = storage.account(site).statement(mostSpent);
+    SpendAccount.Statement budget = storage.account(site).statement(mostSpent);
     boolean oneBudget =
         datasets.byName().values().stream().allMatch(entry -> entry.ownBudget() == null);
     String doing =
@@ -214,7 +214,7 @@ public final class SitePage implements PageServer.Subject {
                     "epsilon "
                         + Sheet.number(budget.spent())
                         + " (delta "
-                        + PrivacyAccount.shown(budget.delta())
+                        + PrivateTerms.shown(budget.delta())
                         + (oneBudget ? ")" : "), the most of any data set"))),
             new Sheet.Tab("Result")));
     if (asksSteward()) { // it stays in sight whichever tab is open
@@ -285,7 +285,7 @@ public final class SitePage implements PageServer.Subject {
         .byName()
         .forEach(
             (name, entry) -> {
-              PrivacyAccount.Statement budget = account.statement(name);
+              SpendAccount.Statement budget = account.statement(name);
               rows.add(
                   row(
                       name.equals(DatasetNames.DEFAULT) ? "(default)" : name,
@@ -392,7 +392,7 @@ public final class SitePage implements PageServer.Subject {
     String[] labels = siteNames ? new String[] {"site", site.value()} : new String[0];
     ClientStatus status = PageServer.soon(core.status());
     SpendAccount account = PageServer.soon(agent.look((tasks, storage) -> storage.account(site)));
-    PrivacyAccount.Statement budget = account.statement(account.mostSpentDataset());
+    SpendAccount.Statement budget = account.statement(account.mostSpentDataset());
     into.gauge("client.connections", "1 while it is connected", isReady() ? 1 : 0, labels);
     into.gauge(
         "client.task.progress.ratio",

@@ -4,8 +4,6 @@ import static io.tributary.common.config.UserErrorException.failed;
 import static io.tributary.common.config.UserErrorException.refused;
 import static io.tributary.common.config.UserErrorException.usage;
 
-import io.tributary.client.PrivacyAccount.Entry;
-import io.tributary.client.PrivacyAccount.Statement;
 import io.tributary.client.SiteBudget;
 import io.tributary.client.SiteConfig;
 import io.tributary.client.data.Records;
@@ -38,7 +36,6 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -77,6 +74,28 @@ public final class SpendAccount {
   private final Map<String, RunSpending> runs = new LinkedHashMap<>();
   private final Map<String, SpendFile.Lost> shown = new TreeMap<>(); // by run
   private final byte[] secret;
+
+  /**
+   * What {@code client budget} shows; each epsilon is at this delta.
+   *
+   * @param spentWithoutTrust by this site's own noise alone; null unless a run has shared its noise
+   */
+  public record Statement(
+      Double budget,
+      double delta,
+      double spent,
+      double withRunsUnderWay,
+      List<Entry> runs,
+      Double spentWithoutTrust) {}
+
+  /** One run; the missing rounds are not among the others. */
+  public record Entry(
+      String run,
+      long updates,
+      long evaluations,
+      long missingRounds,
+      double epsilon,
+      boolean underWay) {}
 
   private SpendAccount(SpendFile file, byte[] secretWithoutFile, Budgets budgets, Clock clock) {
     this.file = file;
@@ -180,7 +199,6 @@ public final class SpendAccount {
   public synchronized void shown(SpendFile.Lost lost) throws IOException {
     shown.put(lost.run(), lost);
     if (file != null) {
-      requireLayoutFor(lost.plan());
       file.keep(lost);
     }
   }
@@ -661,11 +679,6 @@ public final class SpendAccount {
 
   // ---- the lines ----
 
-  /** Returns a delta as people write it. */
-  public static String shown(double delta) {
-    return String.format(Locale.ROOT, "%.3e", delta).replaceFirst("\\.?0*e", "e");
-  }
-
   /** What is spent, run by run. */
   public Statement statement() {
     return statement(DatasetNames.DEFAULT);
@@ -728,7 +741,6 @@ public final class SpendAccount {
             plan.sums(),
             plan.ownSigma());
     if (file != null) {
-      requireLayoutFor(plan);
       file.keep(name, heard);
     }
     run(name).plan = heard;
@@ -737,7 +749,6 @@ public final class SpendAccount {
   private void write(Line line) throws IOException {
     requireSteadyClock();
     if (file != null) {
-      requireLayoutFor(line.score());
       file.append(line, clock.instant().truncatedTo(ChronoUnit.SECONDS));
     }
     run(line.run()).add(line);
@@ -745,19 +756,5 @@ public final class SpendAccount {
 
   private RunSpending run(String name) {
     return runs.computeIfAbsent(name, any -> new RunSpending());
-  }
-
-  /** An older release would take a file with such a part for damaged. */
-  private void requireLayoutFor(Record newPart) {
-    if (newPart instanceof Plan plan) {
-      if (plan.ownSigma() != null) {
-        SiteHome.requireLayout7(file.home());
-      }
-      requireLayoutFor(plan.sums());
-    } else if (newPart instanceof SpendFile.Sums sums && sums.totalsOnly() != null) {
-      SiteHome.requireLayout6(file.home());
-    } else if (newPart != null) {
-      SiteHome.requireLayout5(file.home());
-    }
   }
 }

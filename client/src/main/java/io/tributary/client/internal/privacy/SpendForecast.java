@@ -1,9 +1,8 @@
 package io.tributary.client.internal.privacy;
 
-import io.tributary.client.PrivacyAccount;
-import io.tributary.client.PrivacyAccount.Statement;
 import io.tributary.client.SiteBudget;
 import io.tributary.client.internal.home.SpendFile.Plan;
+import io.tributary.client.internal.privacy.SpendAccount.Statement;
 import io.tributary.client.internal.terms.PrivateTerms;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.exchange.Exchanges;
@@ -49,7 +48,7 @@ record SpendForecast(
             "Private: each of %,d records, epsilon %.2f (delta %s) for %s.",
             terms.data().records().count(),
             job.privacy().epsilon(),
-            PrivacyAccount.shown(job.privacy().delta()),
+            PrivateTerms.shown(job.privacy().delta()),
             job.rounds() == 0
                 ? "one evaluation"
                 : String.format(
@@ -63,7 +62,7 @@ record SpendForecast(
             "Budget: %.2f of %s spent (delta %s); this job %.2f, together %.2f.",
             now.spent(),
             budget == null ? "no bound" : String.format(Locale.ROOT, "%.2f", budget.epsilon()),
-            PrivacyAccount.shown(now.delta()),
+            PrivateTerms.shown(now.delta()),
             Accountant.epsilon(cost, now.delta()),
             Accountant.epsilon(
                 order -> promised.applyAsDouble(order) + cost.applyAsDouble(order), now.delta())));

@@ -12,10 +12,8 @@ import io.tributary.client.internal.storage.MemoryStorage;
 import io.tributary.client.internal.task.DataChecks.Checked;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.TaskRefusedException;
-import io.tributary.client.train.internal.data.Dataset;
 import io.tributary.client.train.internal.data.Datasets;
 import io.tributary.common.base.FittedRounds;
-import io.tributary.common.base.ProseRule;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.JointSteps;
@@ -107,9 +105,7 @@ public record CheckAnswers(JobSpec job, SitePolicy policy, Supplier<Optional<Sit
     return own.examples(job, oneClass, toldByTheCheck -> {}).check().refusal() == null;
   }
 
-  /**
-   * Before a steward has approved, the size and the kind of texts leave only if the policy says so.
-   */
+  /** Before a steward has approved, the size leaves only if the policy says so. */
   CheckAnswer.Builder of(SiteConsent.Answer objection) {
     Verdict verdict = objection.verdict();
     CheckAnswer.Builder answer =
@@ -138,10 +134,7 @@ public record CheckAnswers(JobSpec job, SitePolicy policy, Supplier<Optional<Sit
     }
     boolean accepts = check.refusal() == null;
     if (!accepts) {
-      answer.setLacking(
-          PolicyChecks.lacksModel(policy, job)
-              ? Permission.PERMISSION_FOR_MODEL
-              : Permission.PERMISSION_NONE);
+      answer.setLacking(Permission.PERMISSION_NONE);
     } else if (describes && !job.masksUpdates() && Trait.EXACT_TABLE_MODEL.holdsFor(job)) {
       data.get()
           .flatMap(own -> DataFindings.coarseRows(job, own, policy.leastCell()))
@@ -156,7 +149,7 @@ public record CheckAnswers(JobSpec job, SitePolicy policy, Supplier<Optional<Sit
     if (describes
         && (accepts || obstacle != Obstacle.OBSTACLE_OTHER)
         && TunedDefaults.followsData(job)) {
-      data.get().ifPresent(own -> answer.mergeFrom(sizeAndProse(job, own)));
+      data.get().ifPresent(own -> answer.mergeFrom(size(job, own)));
     }
     if (accepts) {
       conversations(job, describes, data).ifPresent(answer::setConversations);
@@ -178,7 +171,7 @@ public record CheckAnswers(JobSpec job, SitePolicy policy, Supplier<Optional<Sit
 
   /** Returns the whole answer of a simulated site without a policy. */
   public static CheckAnswer withoutPolicy(JobSpec job, SiteData data) {
-    CheckAnswer.Builder answer = sizeAndProse(job, data).toBuilder();
+    CheckAnswer.Builder answer = size(job, data).toBuilder();
     try {
       conversations(job, true, () -> Optional.of(data)).ifPresent(answer::setConversations);
       if (JointSteps.areIn(job)) {
@@ -191,19 +184,16 @@ public record CheckAnswers(JobSpec job, SitePolicy policy, Supplier<Optional<Sit
   }
 
   /** Returns what decides a job's rounds. */
-  private static CheckAnswer sizeAndProse(JobSpec job, SiteData data) {
+  private static CheckAnswer size(JobSpec job, SiteData data) {
     CheckAnswer.Builder answer = CheckAnswer.newBuilder();
     try {
-      Dataset own = Datasets.atSite(job, data, true);
-      long examples = own.roughExamples();
+      long examples = Datasets.atSite(job, data, true).roughExamples();
       // A site that says this also gives its exact count of usable records.
       answer.setRoughExamples(
           job.schedule() == null
               ? FittedRounds.rounded(examples)
               : Long.highestOneBit(Math.max(1, examples - 1)) * 2);
-      if (ProseRule.appliesTo(job)) {
-        answer.setProse(own.isProse());
-      }
+
     } catch (TaskRefusedException toldElsewhere) {
       // The check or the first task gives the reason.
     }

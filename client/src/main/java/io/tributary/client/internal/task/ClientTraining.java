@@ -30,7 +30,6 @@ import io.tributary.common.head.HeadShape;
 import io.tributary.common.head.HeadSums;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.TaskJobs;
 import io.tributary.common.masks.MaskedRound;
 import io.tributary.common.masks.SummedValues;
 import io.tributary.common.model.TableConfig;
@@ -200,11 +199,7 @@ public final class ClientTraining {
         .keySet()
         .removeIf(name -> !PolicyChecks.lets(datasets.policyFor(order.terms().job()), name));
     TaskOrder counted = order.trainedOn(made.examples());
-    return new Answer(
-        counted,
-        content(counted, masks, made.values(), made.note()),
-        order.oldMetrics() ? TaskJobs.oldMetrics(metrics) : metrics,
-        null);
+    return new Answer(counted, content(counted, masks, made.values(), made.note()), metrics, null);
   }
 
   private Answer noisyUpdate(
@@ -476,7 +471,8 @@ public final class ClientTraining {
             evaluation.lossTotal(),
             evaluation.exampleCount(),
             AnswerSums.NONE,
-            evaluation.statistics());
+            evaluation.statistics(),
+            null);
   }
 
   private synchronized SiteReport evaluateOnce(

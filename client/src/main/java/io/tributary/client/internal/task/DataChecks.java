@@ -128,7 +128,13 @@ public final class DataChecks {
           PolicyChecks.givesStatistics(policy)
               ? found
               : new SiteCheck(
-                  null, found.missingColumns(), Map.of(), found.otherUnits(), found.refusal());
+                  null,
+                  found.missingColumns(),
+                  Map.of(),
+                  found.otherUnits(),
+                  found.refusal(),
+                  Map.of(),
+                  Map.of());
       if (job.masksUpdates()) { // the counts of single sites are then no one's business
         told =
             new SiteCheck(
@@ -136,7 +142,9 @@ public final class DataChecks {
                 told.missingColumns(),
                 told.unknownValues(),
                 told.otherUnits(),
-                told.refusal());
+                told.refusal(),
+                Map.of(),
+                Map.of());
       }
       Kind unfit = found.missingColumns().isEmpty() ? Kind.UNFIT_RECORDS : Kind.UNFIT;
       return new Checked(told, found.refusal() == null ? Kind.FITS : unfit, null);
@@ -188,7 +196,13 @@ public final class DataChecks {
       PrivateData data = records(job, trainer);
       check =
           new SiteCheck(
-              (long) data.records().count(), data.missingColumns(), Map.of(), List.of(), null);
+              (long) data.records().count(),
+              data.missingColumns(),
+              Map.of(),
+              List.of(),
+              null,
+              Map.of(),
+              Map.of());
       account.check(run, roundsBehind, privateTerms(job, policy, training, () -> data, account));
       return new Checked(check, Kind.FITS, null);
     } catch (TaskRefusedException | UserErrorException e) {

@@ -16,7 +16,6 @@ import io.tributary.common.algorithm.Algorithm.Need;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.TaskJobs;
 import io.tributary.common.store.FloatFile;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tls.SiteName;
@@ -203,9 +202,8 @@ final class LocalRound implements Algorithm.Site {
             "final-learning-rate",
             STANDING_RATE);
     Double loss =
-        TaskJobs.newMetrics(
-                pass(Kinds.with(job, "algorithm", null).withLocal(standing), weights.clone(), null)
-                    .metrics())
+        pass(Kinds.with(job, "algorithm", null).withLocal(standing), weights.clone(), null)
+            .metrics()
             .get(JobSpec.TRAINING_METRICS.get(0));
     if (loss == null) {
       throw new TaskRefusedException(

@@ -26,8 +26,8 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
+import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.TaskJobs;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.program.RoundProgram;
@@ -128,7 +128,7 @@ public final class TaskAdmission implements JobExaminer {
               terms(id, jobJson, model),
               null,
               null,
-              TaskJobs.isOne(jobJson));
+              Stage.training(id.round()));
       PrivateTerms privacy = order.terms().privacy();
       if (privacy != null
           && account.admit(

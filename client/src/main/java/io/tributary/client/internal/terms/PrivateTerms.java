@@ -4,6 +4,7 @@ import io.tributary.client.data.Records;
 import io.tributary.client.train.PrivateData;
 import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.job.JobSpec;
+import java.util.Locale;
 
 /** A private job, with this site's records and their split. */
 public record PrivateTerms(JobSpec job, PrivateData data, Records.Split split) {
@@ -17,5 +18,10 @@ public record PrivateTerms(JobSpec job, PrivateData data, Records.Split split) {
    */
   public boolean validates() {
     return split.heldOut().length > 0;
+  }
+
+  /** Returns a delta as people write it. */
+  public static String shown(double delta) {
+    return String.format(Locale.ROOT, "%.3e", delta).replaceFirst("\\.?0*e", "e");
   }
 }

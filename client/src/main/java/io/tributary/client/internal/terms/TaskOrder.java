@@ -24,8 +24,6 @@ import java.util.Optional;
  * @param terms what to do, and what the update consists of
  * @param masking of a masked training; else null
  * @param context of its masks in hexadecimal, once the model is here; else null
- * @param oldMetrics whether the job is spelled as coordinators do that know only the old names of
- *     metrics
  */
 public record TaskOrder(
     TaskId id,
@@ -34,19 +32,7 @@ public record TaskOrder(
     UpdateTerms terms,
     Masking masking,
     String context,
-    boolean oldMetrics,
     Stage stage) {
-  /** A task of a job without exchanges. */
-  public TaskOrder(
-      TaskId id,
-      Digest jobDigest,
-      Manifest model,
-      UpdateTerms terms,
-      Masking masking,
-      String context,
-      boolean oldMetrics) {
-    this(id, jobDigest, model, terms, masking, context, oldMetrics, Stage.training(id.round()));
-  }
 
   /** Returns the task at the offered stage, or refuses one that its job does not have. */
   public TaskOrder at(Stage offered) {
@@ -64,16 +50,15 @@ public record TaskOrder(
     } else if (offered.kind() == Stage.Kind.TRAINING && program.sends(Payload.UPDATE)) {
       own = Kinds.with(terms, "job", Exchanges.without(terms.job()));
     }
-    return new TaskOrder(id, jobDigest, model, own, masking, context, oldMetrics, offered);
+    return new TaskOrder(id, jobDigest, model, own, masking, context, offered);
   }
 
   public TaskOrder masked(Masking with, String within) {
-    return new TaskOrder(id, jobDigest, model, terms, with, within, oldMetrics, stage);
+    return new TaskOrder(id, jobDigest, model, terms, with, within, stage);
   }
 
   public TaskOrder trainedOn(long examples) {
-    return new TaskOrder(
-        id, jobDigest, model, terms.trainedOn(examples), masking, context, oldMetrics, stage);
+    return new TaskOrder(id, jobDigest, model, terms.trainedOn(examples), masking, context, stage);
   }
 
   /** Names what is to be computed, alike in all attempts. */

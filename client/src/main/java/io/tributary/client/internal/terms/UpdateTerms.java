@@ -8,7 +8,6 @@ import io.tributary.common.algorithm.UpdateRefusedException;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.TaskJobs;
 import io.tributary.common.masks.Members;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.tensor.TensorSpec;
@@ -193,7 +192,7 @@ public record UpdateTerms(JobSpec job, LocalPlan plan, int chunkBytes, PrivateTe
   public Map<String, Double> declared(Map<String, Double> metrics) {
     Map<String, Double> declared = new LinkedHashMap<>();
     for (String name : job.trainingMetrics()) {
-      Double value = TaskJobs.newMetrics(metrics).get(name);
+      Double value = metrics.get(name);
       if (value != null && Double.isFinite(value)) {
         declared.put(name, value);
       }

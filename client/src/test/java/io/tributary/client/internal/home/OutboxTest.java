@@ -11,6 +11,7 @@ import io.tributary.client.internal.terms.ReadyUpdate;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.internal.terms.UpdateTerms;
 import io.tributary.client.train.LocalPlan;
+import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.wire.Manifest;
@@ -47,7 +48,7 @@ final class OutboxTest {
         new UpdateTerms(job, new LocalPlan(123, 5, 77), TestJobs.LIMITS),
         null,
         null,
-        false);
+        Stage.training(FakeCoordinator.train(1, attempt).round()));
   }
 
   private ReadyUpdate put(Outbox outbox, int attempt) throws IOException {

@@ -34,6 +34,20 @@ final class SiteHomeTest {
   }
 
   @Test
+  void aHomeOfAnEarlierLayoutGetsTodaysAndKeepsWhatIsThere() throws Exception {
+    Path receipt = SiteHome.open(directory).receipts().resolve("1.receipt");
+    Files.writeString(receipt, "kept");
+    for (int layout = 2; layout <= 7; layout++) {
+      Files.writeString(directory.resolve("layout"), "tributary-site-" + layout + "\n");
+
+      SiteHome.open(directory);
+
+      assertThat(directory.resolve("layout")).hasContent("tributary-site-7");
+      assertThat(receipt).hasContent("kept");
+    }
+  }
+
+  @Test
   void refusesAHomeOfAnotherLayoutAndTouchesNothingInIt() throws Exception {
     Files.writeString(directory.resolve("layout"), "tributary-site-1\n");
 

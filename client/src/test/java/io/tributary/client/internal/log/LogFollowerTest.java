@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -187,7 +188,8 @@ final class LogFollowerTest {
                 Statements.round(
                     1,
                     Statements.digest("another history"),
-                    new LogEntry.Folded(Statements.PSEUDONYM, Statements.digest("x"), 1))));
+                    new LogEntry.Folded(
+                        Statements.PSEUDONYM, Statements.digest("x"), 1, Optional.empty()))));
     world.coordinator.sendEntries(TestJobs.RUN, 1, 2);
     world.coordinator.offer(id, job, model);
     world.run(() -> world.coordinator.times(MessageCase.TASK_ANSWER) == 1);
@@ -233,7 +235,9 @@ final class LogFollowerTest {
     Digest update = Manifest.of(ByteBuffer.wrap(model), 1024).digest();
     world.coordinator.publish(
         Statements.round(
-            round, world.coordinator.headHash(), new LogEntry.Folded(pseudonym, update, 1)));
+            round,
+            world.coordinator.headHash(),
+            new LogEntry.Folded(pseudonym, update, 1, Optional.empty())));
   }
 
   private Path receipt(int round) {

@@ -21,6 +21,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
@@ -29,7 +30,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class SiteLogTest {
   private static final LogEntry.Folded OTHER =
-      new LogEntry.Folded("ffffffffffffffffffffffffffffffff", Statements.digest("other"), 7);
+      new LogEntry.Folded(
+          "ffffffffffffffffffffffffffffffff", Statements.digest("other"), 7, Optional.empty());
 
   @TempDir private Path directory;
 
@@ -142,7 +144,8 @@ final class SiteLogTest {
     add(0);
     add(1);
     add(2);
-    LogEntry.Folded changed = new LogEntry.Folded(OTHER.pseudonym(), OTHER.updateDigest(), 8);
+    LogEntry.Folded changed =
+        new LogEntry.Folded(OTHER.pseudonym(), OTHER.updateDigest(), 8, Optional.empty());
     SignedStatement fork =
         notary.sign(Statements.round(1, StatementBodies.hash(entries.get(0)), changed));
 

@@ -26,6 +26,7 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.TrainingTask;
 import io.tributary.common.algorithm.Float16Encoding;
 import io.tributary.common.algorithm.UpdateRules;
+import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.tls.SiteName;
@@ -102,7 +103,7 @@ final class ClientTrainingTest {
         new UpdateTerms(job, PLAN, TestJobs.LIMITS),
         null,
         null,
-        false);
+        Stage.training(FakeCoordinator.train(1, 1).round()));
   }
 
   private ModelDownload received(TaskOrder order) throws IOException {

@@ -24,8 +24,8 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Survival curves in format 1, for jobs that release e71cf6d4 stored or offers. Sites first agree
- * on intervals in which none of them has a small cell, and then send their counts.
+ * Survival curves in format 1, for jobs that release e71cf6d4 stored. Sites first agree on
+ * intervals in which none of them has a small cell, and then send their counts.
  *
  * <p>In a round of agreement each site says where the next interval may end, and how it would cut
  * all the rest. The cuts are taken as far as all sites have the same; else the first end that suits

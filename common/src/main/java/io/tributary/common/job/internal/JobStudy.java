@@ -4,9 +4,8 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 
 /**
- * Separates a job from its study and its validation sites. Only the coordinator acts on these, and
- * older sites refuse a key that they do not know. So sites get the job without them, and they are
- * no part of the job's digest.
+ * Separates a job from its study and its validation sites. Only the coordinator acts on these. So
+ * sites get the job without them, and they are no part of the job's digest.
  */
 public final class JobStudy {
   /** A site cuts off the rest of that text. */
@@ -21,7 +20,7 @@ public final class JobStudy {
   }
 
   /**
-   * Returns who asks for a job, with its study. Stewards read this text, also at older sites.
+   * Returns who asks for a job, with its study. Stewards read this text.
    *
    * @param submitter empty if that is not known
    */

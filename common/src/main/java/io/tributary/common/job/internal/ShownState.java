@@ -4,7 +4,7 @@ import io.tributary.common.model.KebabCase;
 
 /**
  * A job's state as people, programs and sites are told it. It is finer than the state that the
- * ledger stores. Released records, JSON and the wire carry its {@link #toString}.
+ * ledger stores. Records, JSON and the wire carry its {@link #toString}.
  */
 public enum ShownState {
   QUEUED,

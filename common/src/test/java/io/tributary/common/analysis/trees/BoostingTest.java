@@ -231,7 +231,7 @@ class BoostingTest {
 
   @Test
   @org.junit.jupiter.api.Tag("slow")
-  void manyClassesAndCovariatesNeedFormat4AndHaveNoFallback() throws IOException {
+  void manyClassesAndCovariatesNeedFormat4() throws IOException {
     String classes =
         "outcome: {name: y, values: "
             + IntStream.range(0, 100).mapToObj(i -> "class" + i).toList()
@@ -243,7 +243,6 @@ class BoostingTest {
           JobSpec.fromYaml(
               "{name: j, round: {cohort: 1}, analysis: {method: trees, " + keys + "}}");
       assertThat(AnalysisProgram.plan(job).format()).isEqualTo(4);
-      assertThat(AnalysisProgram.forOlderSites(job)).isEmpty();
     }
     AnalysisState state = run(classes, column(3000, i -> i), column(3000, i -> i % 100));
     assertThat(AnalysisState.of(state.weights()).model().orElseThrow().predict(new double[] {1}))

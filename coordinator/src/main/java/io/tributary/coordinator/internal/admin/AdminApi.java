@@ -11,18 +11,15 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.TaskJobs;
-import io.tributary.common.job.internal.JobStudy;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
-import io.tributary.common.older.StatedTimes;
 import io.tributary.common.page.PageServer.Answer;
 import io.tributary.common.page.Route;
+import io.tributary.common.policy.FileDigests;
 import io.tributary.common.store.Json;
-import io.tributary.common.store.Sha256;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobResult;
@@ -39,8 +36,8 @@ import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.store.HomeBases;
-import io.tributary.coordinator.store.StoredFallbacks;
 import io.tributary.coordinator.store.StoredHistories;
+import io.tributary.coordinator.store.StoredPlans;
 import io.tributary.coordinator.store.UploadedWeights;
 import java.io.IOException;
 import java.io.InputStream;
@@ -66,15 +63,12 @@ import java.util.function.Function;
  *
  * <pre>
  * GET  /v1/status              {@link JobStatus} of the running job, or else of the newest
- * GET  /v1/rounds              its history alone
  * GET  /v1/jobs                list of {@link JobView}
  * POST /v1/jobs                a job as YAML or JSON text → 201 and its {@link JobView}
  * GET  /v1/jobs/NAME           {@link JobDetails}
  * GET  /v1/jobs/NAME/spec      the job itself, as canonical JSON; /yaml: as the text of a file
- * GET  /v1/jobs/NAME/fallbacks  the job with its fallbacks, as a {@link Submission}
  * GET  /v1/jobs/NAME/stated     its stated keys as YAML, and as a {@link StatedJob}
  * GET  /v1/jobs/NAME/drafts     its {@link JobDrafts}
- * POST /v1/choice               the job or fallback that the sites' releases allow now
  * GET  /v1/jobs/NAME/history   the {@link HistoryFile} of its model
  * GET  /v1/jobs/NAME/rounds/N   some records from the N-th on; none after the last
  * GET  /v1/jobs/NAME/result    {@link JobResult} of a completed analysis
@@ -135,16 +129,11 @@ final class AdminApi {
     Role[] all = {operator, Role.AUDITOR, Role.VIEWER, Role.STEWARD};
     return List.of(
         Route.look("/v1/status", call -> seen(status(call.visitor())), watchers),
-        Route.look(
-            "/v1/rounds",
-            call -> seen(status(call.visitor()).thenApply(JobStatus::history)),
-            watchers),
         Route.look("/v1/jobs", call -> list(call.visitor()), all),
         Route.action("/v1/jobs", call -> submit(call.visitor(), submission(call.body())), operator),
         Route.look("/v1/jobs/NAME", call -> seen(jobs.show(call.name())), watchers),
-        Route.look("/v1/jobs/NAME/spec", call -> spec(call, TaskJobs::withBothKeys), all),
+        Route.look("/v1/jobs/NAME/spec", call -> spec(call, JobKeys::of), all),
         Route.look("/v1/jobs/NAME/yaml", call -> spec(call, ConfigReader::toYaml), all),
-        Route.look("/v1/jobs/NAME/fallbacks", call -> fallbacks(call.name()), operator),
         Route.look("/v1/jobs/NAME/drafts", call -> drafts(views().named(call.name())), operator),
         Route.look("/v1/jobs/NAME/stated", call -> spec(call, this::stated), all),
         Route.look("/v1/jobs/NAME/tensors", call -> spec(call, AdminApi::tensors), watchers),
@@ -174,10 +163,6 @@ final class AdminApi {
             operator),
         Route.action(
             "/v1/plan", call -> planned(sites.plan(submission(call.body()), false)), operator),
-        Route.query(
-            "/v1/choice",
-            call -> seen(sites.choice(submission(call.body())).thenApply(JobKeys::of)),
-            operator),
         Route.look("/v1/sites", call -> seen(sites.list()), watchers),
         Route.action(
             "/v1/sites/NAME/eject", call -> seen(sites.eject(new SiteName(call.name()))), operator),
@@ -248,13 +233,8 @@ final class AdminApi {
         .toList();
   }
 
-  private Answer fallbacks(String job) {
-    byte[] json = new StoredFallbacks(books.home()).of(views().named(job)).toJson();
-    return new Answer(200, "application/json", new String(json, StandardCharsets.UTF_8), null);
-  }
-
   private Map<String, String> stated(JobSpec job) {
-    return new StoredFallbacks(books.home())
+    return new StoredPlans(books.home())
         .stated(views().named(job.name()))
         .map(
             stated -> Map.of("yaml", ConfigReader.toYaml(stated.keys()), "stated", stated.toJson()))
@@ -400,7 +380,7 @@ final class AdminApi {
     return done(
             submit
                 .apply(submission, submitter(asker))
-                .whenComplete((view, refusal) -> submission.choices().forEach(awaited::submitted))
+                .whenComplete((view, refusal) -> awaited.submitted(job))
                 .thenApply(
                     view -> {
                       books
@@ -411,7 +391,7 @@ final class AdminApi {
                               "run",
                               view.runId(),
                               "job",
-                              Sha256.hex(JobStudy.without(StatedTimes.unmarked(job)).toJson()));
+                              FileDigests.of(job));
                       return view;
                     }),
             CHANGE_TIMEOUT_MILLIS,

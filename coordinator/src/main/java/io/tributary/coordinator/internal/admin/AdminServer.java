@@ -196,7 +196,7 @@ public final class AdminServer implements StudySubject, AutoCloseable {
             .ledger()
             .job(job.runId())
             .map(row -> views.details(row, job, status))
-            .orElseGet(() -> new JobDetails(job, status));
+            .orElseGet(() -> new JobDetails(job, status, List.of(), List.of(), null, List.of()));
     return sheets
         .computeIfAbsent(key, any -> newSheet.apply(job.job()))
         .live(
@@ -437,15 +437,13 @@ public final class AdminServer implements StudySubject, AutoCloseable {
             Role.AUDITOR,
             Role.STEWARD));
     try {
-      return RemoteAnswers.fitted(
-          request.bare(),
-          (Answer)
-              new Routes(studyRules.appliedTo(routes), audit())
-                  .answer(
-                      Visitor.of(person, request.address()),
-                      request.method(),
-                      request.path(),
-                      request.body()::toByteArray));
+      return (Answer)
+          new Routes(studyRules.appliedTo(routes), audit())
+              .answer(
+                  Visitor.of(person, request.address()),
+                  request.method(),
+                  request.path(),
+                  request.body()::toByteArray);
     } catch (IOException | RuntimeException e) {
       LOG.warn("{} gets no answer: {}", person, e.toString());
       return AdminApi.busy();

@@ -1,17 +1,16 @@
 package io.tributary.coordinator.internal.admin;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.tributary.common.base.EditedJobs;
 import io.tributary.common.base.MoreClasses;
 import io.tributary.common.base.StatedJob;
-import io.tributary.common.base.Submission;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.job.internal.JobClasses;
-import io.tributary.common.older.OlderClones;
 import io.tributary.common.program.Trait;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.views.JobHistories;
 import io.tributary.coordinator.ledger.JobRow;
-import io.tributary.coordinator.store.StoredFallbacks;
+import io.tributary.coordinator.store.StoredPlans;
 import io.tributary.coordinator.store.StoredRemarks;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -74,9 +73,9 @@ final class JobDrafts {
   }
 
   private Text text(List<String> opening, @Nullable String weights) {
-    StoredFallbacks stored = new StoredFallbacks(books.home());
+    StoredPlans stored = new StoredPlans(books.home());
     Optional<StatedJob> known = stored.stated(job);
-    StatedJob stated = known.orElseGet(() -> StatedJob.copyOf(stored.marked(job)));
+    StatedJob stated = known.orElseGet(() -> StatedJob.copyOf(job.spec()));
     Map<String, String> changes =
         new LinkedHashMap<>(MoreClasses.change(stated, job.spec(), labels));
     List<String> comments = new ArrayList<>(opening);
@@ -93,12 +92,7 @@ final class JobDrafts {
     if (weights != null) {
       changes.put("model.initial-weights", "'" + weights + "'");
     }
-    StatedJob draft =
-        stated.isCopy() && job.spec().model().base() != null
-            ? StatedJob.copyOf(
-                OlderClones.apply(new Submission(stored.marked(job), List.of()), List.of(), changes)
-                    .job())
-            : stated.edited(List.of(), changes, "the draft", "the draft");
+    StatedJob draft = EditedJobs.of(stored.of(job), List.of(), changes, "the draft");
     return new Text(
         comments.stream().map(line -> "# " + line + "\n").collect(Collectors.joining())
             + "name: "

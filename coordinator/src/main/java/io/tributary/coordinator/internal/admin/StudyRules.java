@@ -4,7 +4,6 @@ import io.tributary.common.access.Visitor;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.history.HistoryFile;
-import io.tributary.common.job.JobSpec;
 import io.tributary.common.page.Route;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.ledger.JobRow;
@@ -65,7 +64,6 @@ final class StudyRules {
     declare(
         Rule.FILTERED,
         "GET /v1/status",
-        "GET /v1/rounds",
         "GET /v1/jobs",
         "GET /v1/overview/N",
         "GET /v1/comparison/NAME",
@@ -78,7 +76,6 @@ final class StudyRules {
         "GET /v1/jobs/NAME",
         "GET /v1/jobs/NAME/spec",
         "GET /v1/jobs/NAME/yaml",
-        "GET /v1/jobs/NAME/fallbacks",
         "GET /v1/jobs/NAME/stated",
         "GET /v1/jobs/NAME/drafts",
         "GET /v1/jobs/NAME/tensors",
@@ -99,8 +96,7 @@ final class StudyRules {
         "POST /v1/jobs/NAME/export/checkpoint",
         "POST /v1/jobs/NAME/export/report",
         "POST /v1/jobs/NAME/export/tables");
-    declare(
-        Rule.SENT_JOB, "POST /v1/check", "POST /v1/plan", "POST /v1/choice", "POST /v1/weights");
+    declare(Rule.SENT_JOB, "POST /v1/check", "POST /v1/plan", "POST /v1/weights");
     declare(Rule.NEW_JOB, "POST /v1/jobs");
     declare(Rule.SENT_HISTORY, "POST /v1/histories");
   }
@@ -179,10 +175,7 @@ final class StudyRules {
           "study is %s, but %s: state one of those as the job's study"
               .formatted(study == null ? "missing" : study, visitor.limitInWords()));
     }
-    StudyModels models = new StudyModels(ledger, home, visitor);
-    for (JobSpec job : submission.choices()) {
-      models.requireOwnStart(job);
-    }
+    new StudyModels(ledger, home, visitor).requireOwnStart(submission.job());
   }
 
   private void requireHarmlessHistory(Visitor visitor, byte[] body) {

@@ -21,8 +21,8 @@ import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.ModelRow;
 import io.tributary.coordinator.store.ImportedModels;
-import io.tributary.coordinator.store.StoredFallbacks;
 import io.tributary.coordinator.store.StoredHistories;
+import io.tributary.coordinator.store.StoredPlans;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -148,7 +148,7 @@ public final class Successors {
         "reason",
         "in place of " + before.runId());
     keepHistory(row, before);
-    StoredFallbacks stored = new StoredFallbacks(home);
+    StoredPlans stored = new StoredPlans(home);
     stored.keepStatedTimes(row, stored.statedTimes(before));
     stored.keepNotes(runId, stored.notes(before));
     stored

@@ -1,7 +1,7 @@
 package io.tributary.coordinator.internal.housekeeping;
 
 import io.tributary.common.audit.Audit;
-import io.tributary.common.base.Submission;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
@@ -21,7 +21,7 @@ import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.store.DeletedJobs;
 import io.tributary.coordinator.store.HomeBases;
 import io.tributary.coordinator.store.ImportedModels;
-import io.tributary.coordinator.store.StoredFallbacks;
+import io.tributary.coordinator.store.StoredPlans;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.AtomicMoveNotSupportedException;
@@ -145,11 +145,13 @@ public final class JobEraser {
   private List<String> moveToTrash(JobRow job, Set<String> awaited, Predicate<JobRow> mayName)
       throws IOException {
     move(CoordinatorHome.job(home, job.name()).root(), job);
-    Submission submitted = submitted(job);
-    Map<Path, String> shared = new TreeMap<>(ImportedModels.of(home).madeFor(submitted.job()));
-    for (BaseModel base : submitted.bases()) {
-      if (Files.exists(new HomeBases(home).file(base))) {
-        shared.put(new HomeBases(home).file(base), base.digest());
+    StoredPlans plans = new StoredPlans(home);
+    Map<Path, String> shared =
+        new TreeMap<>(ImportedModels.of(home).madeFor(plans.asSubmitted(job)));
+    for (String digest : plans.baseDigests(job)) {
+      Path base = new HomeBases(home).file(Kinds.with(job.spec().model().base(), "digest", digest));
+      if (Files.exists(base)) {
+        shared.put(base, digest);
       }
     }
     List<JobRow> others = ledger.jobs().stream().filter(other -> !deleted.contains(other)).toList();
@@ -157,7 +159,7 @@ public final class JobEraser {
     for (Map.Entry<Path, String> file : shared.entrySet()) {
       List<String> users =
           others.stream()
-              .filter(other -> mayStartFrom(other, file.getValue()))
+              .filter(other -> startingPoints(other.spec()).contains(file.getValue()))
               .map(other -> mayName.test(other) ? other.name() : "jobs outside your studies")
               .distinct()
               .toList();
@@ -174,15 +176,6 @@ public final class JobEraser {
       }
     }
     return kept;
-  }
-
-  private Submission submitted(JobRow job) {
-    return new StoredFallbacks(home).asSubmitted(job.runId(), job.spec());
-  }
-
-  private boolean mayStartFrom(JobRow job, String digest) {
-    return (job.state() == JobState.QUEUED ? submitted(job).choices() : List.of(job.spec()))
-        .stream().anyMatch(choice -> startingPoints(choice).contains(digest));
   }
 
   /** The digests of a job's base model and initial weights, where it has them. */

@@ -80,8 +80,7 @@ public final class JobFetch {
           }
           if (ModelHistory.isKeptFor(spec)
               && Files.exists(unfinished.resolve(ModelDirectory.DESCRIPTION_FILE))) {
-            // It is not among the model's parts, since an older command refuses a part that it does
-            // not know.
+            // The history is not among the model's parts.
             HistoryFile.of(history.get())
                 .orElseGet(() -> new HistoryFile(null, ModelHistory.statedBy(spec, job.round())))
                 .writeInto(unfinished);

@@ -1,18 +1,26 @@
 package io.tributary.coordinator.internal.planning;
 
+import io.tributary.common.base.EditedJobs;
+import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.history.PlanNote;
-import io.tributary.common.older.EarlierDefaults;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.Json;
 import io.tributary.coordinator.round.Attendance;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
- * Finds the edits of a job that avoid the cost of its plan. Each is planned too, so it can run.
+ * Finds the edits of a job that avoid the cost of its plan, or let further sites in. Each is
+ * planned too, so it can run.
  *
  * @param planner plans an edited job, without its own alternatives
  */
@@ -29,22 +37,61 @@ record Alternatives(Submission job, Facts facts, Function<Submission, Plan.Decid
           facts.answers().values().stream().mapToInt(SmallSites::leastCell).max().orElseThrow();
       tried(
               "Use secure aggregation at the sites that accept it",
-              "privacy",
-              "{masked: true, least-cell: " + leastCell + "}")
+              Map.of("privacy", "{masked: true, least-cell: " + leastCell + "}"))
           .ifPresent(found::add);
       if (job.job().privacy() == null) {
         tried(
                 "Use differential privacy at epsilon 3, with only the file's categories",
-                "privacy",
-                "{protect: record, epsilon: 3, delta: 1.0e-6}")
+                Map.of("privacy", "{protect: record, epsilon: 3, delta: 1.0e-6}"))
             .ifPresent(found::add);
       }
     }
     withoutCostlySites(plan).ifPresent(found::add);
+    withFewerRounds(plan.job()).ifPresent(found::add);
+    withOwnNoise(plan).ifPresent(found::add);
     return found;
   }
 
-  /** One site's fallback may hide that another would force one too. */
+  /** Offers the most rounds that every site's {@code max-rounds} and {@code max-bytes} allow. */
+  private Optional<Plan.Alternative> withFewerRounds(JobSpec planned) {
+    List<String> limited = limitedSites(planned, planned.rounds());
+    if (limited.isEmpty() || planned.analysis() != null) {
+      return Optional.empty();
+    }
+    int fitting = 0;
+    for (int step = Integer.highestOneBit(planned.rounds()); step > 0; step /= 2) {
+      fitting += limitedSites(planned, fitting + step).isEmpty() ? step : 0;
+    }
+    Map<String, String> keys = new TreeMap<>(Map.of("rounds", Integer.toString(fitting)));
+    if (planned.schedule() != null
+        && job.stated().filter(file -> file.states("schedule")).isEmpty()) {
+      keys.put("schedule", "balanced"); // few rounds would turn it off
+    }
+    return fitting == 0
+        ? Optional.empty()
+        : tried(
+            "Take fewer rounds, within the limits of " + Attendance.names(limited),
+            keys,
+            other -> limitedSites(other.job(), other.job().rounds()).isEmpty());
+  }
+
+  private List<String> limitedSites(JobSpec planned, int rounds) {
+    return facts.sites().stream()
+        .filter(site -> new KnownLimits(site).objectionToUpdates(planned, rounds).isPresent())
+        .map(Facts.Site::name)
+        .toList();
+  }
+
+  private Optional<Plan.Alternative> withOwnNoise(Plan.Outline plan) {
+    return Exchanges.shareNoise(plan.job()) && plan.answers().has(Willingness.DECLINES)
+        ? tried(
+            "Have each site add its whole noise, which more sites accept and which costs accuracy",
+            Map.of("privacy.shared-noise", "false"),
+            other -> other.answers().willing() > plan.answers().willing())
+        : Optional.empty();
+  }
+
+  /** One site's cost may hide that another would have one too. */
   private Optional<Plan.Alternative> withoutCostlySites(Plan.Outline plan) {
     List<String> others = new ArrayList<>(plan.answers().sites(Willingness::mayAccept));
     List<String> costly =
@@ -52,8 +99,8 @@ record Alternatives(Submission job, Facts facts, Function<Submission, Plan.Decid
             .filter(note -> note.cost() != null)
             .flatMap(note -> note.sites().stream())
             .toList();
-    boolean someAway = plan.away().stream().anyMatch(site -> costly.contains(site.name()));
-    if (!(others.removeAll(costly) || someAway) || others.isEmpty()) {
+
+    if (!others.removeAll(costly) || others.isEmpty()) {
       return Optional.empty();
     }
     String sites = Json.of(others);
@@ -64,20 +111,41 @@ record Alternatives(Submission job, Facts facts, Function<Submission, Plan.Decid
                         .map(Facts.Site::name)
                         .filter(site -> !others.contains(site))
                         .toList()),
-            "sites",
-            sites)
+            Map.of("sites", sites))
         .or(
             () ->
-                EarlierDefaults.edited(job, Map.of("sites", sites))
+                edited(Map.of("sites", sites))
                     .flatMap(named -> withoutCostlySites(planner.apply(named).outline())));
   }
 
-  private Optional<Plan.Alternative> tried(String action, String key, String value) {
-    return EarlierDefaults.edited(job, Map.of(key, value))
+  private Optional<Plan.Alternative> tried(String action, Map<String, String> keys) {
+    return tried(action, keys, any -> true);
+  }
+
+  private Optional<Plan.Alternative> tried(
+      String action, Map<String, String> keys, Predicate<Plan.Outline> helps) {
+    String text =
+        keys.entrySet().stream()
+            .map(key -> key.getKey() + ": " + key.getValue())
+            .collect(Collectors.joining(", "));
+    return edited(keys)
         .filter(
             edited ->
                 planner.apply(edited) instanceof Plan.Run run
-                    && run.outline().notes().stream().allMatch(note -> note.cost() == null))
-        .map(edited -> new Plan.Alternative(action, key + ": " + value, edited));
+                    && run.outline().notes().stream().allMatch(note -> note.cost() == null)
+                    && helps.test(run.outline()))
+        .map(
+            edited ->
+                new Plan.Alternative(action, keys.size() == 1 ? text : "{" + text + "}", edited));
+  }
+
+  /** Returns what the job's file gives with these keys; empty if its other keys rule them out. */
+  private Optional<Submission> edited(Map<String, String> keys) {
+    try {
+      StatedJob file = EditedJobs.of(job, List.of(), keys, "the plan");
+      return Optional.of(Submission.of(file, file.resolve(job.job().round()::cohort).job()));
+    } catch (UserErrorException ruledOut) {
+      return Optional.empty();
+    }
   }
 }

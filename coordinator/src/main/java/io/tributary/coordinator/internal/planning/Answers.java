@@ -91,11 +91,4 @@ public record Answers(SortedMap<String, SiteAnswer> bySite) {
         .map(size -> Math.min(size, Integer.MAX_VALUE))
         .toList();
   }
-
-  boolean haveOnlyProse() {
-    return bySite.values().stream()
-        .flatMap(answer -> Stream.ofNullable(answer.prose()))
-        .reduce(Boolean::logicalAnd)
-        .orElse(false);
-  }
 }

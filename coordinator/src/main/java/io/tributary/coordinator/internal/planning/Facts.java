@@ -6,7 +6,6 @@ import io.tributary.coordinator.internal.sites.SiteVersion;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.IntStream;
 
 /**
  * All that a plan rests on, beside the job.
@@ -24,22 +23,22 @@ public record Facts(
     START,
     /** Every site answers the planned job. */
     SIMULATION,
-    /** They also answer an alternative to a costly fallback. */
+    /** They also answer the plan's alternatives. */
     PREVIEW
   }
 
   public enum Presence {
     CONNECTED,
     AWAY,
-    /** It was here under a coordinator that kept no versions, so its version is a guess. */
-    AWAY_SINCE_UPGRADE,
+
     NEVER_SEEN
   }
 
   /**
-   * A site without a version has no say in the job's defaults.
+   * A site that could train the job.
    *
-   * @param limits as it last told them; they count only while it cannot be asked
+   * @param version empty if it is not known
+   * @param limits as it last told them
    */
   public record Site(
       String name,
@@ -51,24 +50,17 @@ public record Facts(
       return new Site(name, Presence.CONNECTED, "", Optional.empty(), Optional.empty());
     }
 
+    /** Adds to why it is away that it will not take a job when it returns, if that is known. */
+    Site awayFrom(JobSpec job) {
+      return version
+          .flatMap(known -> known.objection(job))
+          .or(() -> new KnownLimits(this).objection(job))
+          .map(why -> new Site(name, presence, whyAway + ", and " + why, version, limits))
+          .orElse(this);
+    }
+
     boolean isAway() {
       return presence != Presence.CONNECTED;
-    }
-
-    boolean lacks(String capability) {
-      return version.filter(known -> !known.capabilities().contains(capability)).isPresent();
-    }
-
-    boolean canRun(JobSpec job) {
-      return version.filter(known -> known.objection(job).isEmpty()).isPresent();
-    }
-
-    /** A site that can run none of them has no say either. */
-    int firstKnown(List<JobSpec> choices) {
-      return IntStream.range(0, choices.size())
-          .filter(i -> canRun(choices.get(i)))
-          .findFirst()
-          .orElse(0);
     }
   }
 

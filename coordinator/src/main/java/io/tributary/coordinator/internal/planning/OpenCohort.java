@@ -4,9 +4,7 @@ import io.tributary.common.base.Submission;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.job.internal.keys.JobKeys;
-import java.util.List;
 import java.util.function.Function;
-import java.util.stream.Stream;
 
 /**
  * Finds the cohort and the quorum of a job that states no cohort.
@@ -27,26 +25,12 @@ record OpenCohort(Submission submission, int connected, int away) {
   /** Returns the job as it is to run. */
   JobSpec settle(JobSpec submitted, Function<JobSpec, Answers> ask) {
     JobSpec draft = draft(submitted);
-    // A site may pin the digest of the submitted text, or of the one for just the connected sites,
-    // which releases up to d3dfaffe made of the same file.
-    JobSpec released =
-        connected < MIN_PRESENT
-            ? submitted
-            : new OpenCohort(submission, connected, 0).draft(submitted);
-    List<JobSpec> others =
-        Stream.of(submitted, released).distinct().filter(job -> !job.equals(draft)).toList();
-    if (!submission.takesAllSites()
-        || (others.isEmpty() && !submission.openKeys().contains(Submission.QUORUM))) {
+    if (!submission.takesAllSites() || !submission.openKeys().contains(Submission.QUORUM)) {
       return draft;
     }
     Answers answers = ask.apply(draft);
     int willing = answers.willing();
-    for (JobSpec other : others) {
-      if (willing < answers.bySite().size()
-          && ask.apply(other).willing() >= Math.max(willing + 1, other.round().quorum())) {
-        return other;
-      }
-    }
+
     JobSpec lower = fitted(draft, willing);
     if (willing + away == 0 || lower.round().quorum() >= draft.round().quorum()) {
       return draft;

@@ -36,7 +36,7 @@ public sealed interface Plan {
   }
 
   /**
-   * A way around the cost of a plan.
+   * A way around the cost of a plan, or to let further sites in.
    *
    * @param action what it means, in words for a button
    * @param keys what the job's file has to state for it
@@ -57,7 +57,7 @@ public sealed interface Plan {
    * A job as it would run, and with whom.
    *
    * @param answers none if nothing depended on them
-   * @param alternatives edits of the job with which its plan has no cost
+   * @param alternatives edits of the job that the plan offers
    * @param unmasked the plan of a starting job before it got secure aggregation for small sites
    */
   record Outline(

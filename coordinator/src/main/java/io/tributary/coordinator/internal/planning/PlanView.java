@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param undecided those of them that may still accept
  * @param away the absent sites, each with the reason
  * @param awaitsSteward whether {@code POST /v1/check} would lay the job before a steward
- * @param costs the warnings of fallbacks, which the lead should get to decline
+ * @param costs the warnings of a weaker method, which the lead should get to decline
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record PlanView(

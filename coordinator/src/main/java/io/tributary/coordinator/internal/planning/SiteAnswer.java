@@ -20,7 +20,6 @@ import org.jspecify.annotations.Nullable;
  * What one site says to one job.
  *
  * @param roughExamples 0 for a small site, or one that does not tell
- * @param prose whether its texts are prose; null if it does not tell
  * @param merged the columns in which it changes many rare values
  * @param dropping the columns for which it leaves many rows out
  * @param leastCell 0 unless the site could apply it to the totals of all sites
@@ -31,7 +30,6 @@ public record SiteAnswer(
     Willingness willingness,
     SiteCheck check,
     long roughExamples,
-    @Nullable Boolean prose,
     List<String> merged,
     List<String> dropping,
     int leastCell,
@@ -39,7 +37,7 @@ public record SiteAnswer(
     @Nullable ConversationFit conversations) {
 
   public SiteAnswer(Willingness willingness, SiteCheck check) {
-    this(willingness, check, 0, null, List.of(), List.of(), 0, Map.of(), null);
+    this(willingness, check, 0, List.of(), List.of(), 0, Map.of(), null);
   }
 
   /** Stands in for a site that is not asked. */
@@ -74,7 +72,6 @@ public record SiteAnswer(
             among(columns, answer.getUnseenValuesMap()),
             among(columns, answer.getFilledValuesMap())),
         answer.getRoughExamples(),
-        answer.hasProse() ? answer.getProse() : null,
         among(columns, answer.getMergedColumnsList()),
         among(columns, answer.getDroppingColumnsList()),
         answer.getLeastCell(),

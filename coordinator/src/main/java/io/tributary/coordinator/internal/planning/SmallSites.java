@@ -1,6 +1,5 @@
 package io.tributary.coordinator.internal.planning;
 
-import io.tributary.common.base.FineTuningDefaults;
 import io.tributary.common.base.Submission;
 import io.tributary.common.history.PlanNote;
 import io.tributary.common.job.JobSpec;
@@ -25,10 +24,7 @@ final class SmallSites {
       Submission job, JobSpec draft, Function<Submission, Answers> ask, PlanNotes notes) {
     if (!Trait.EXACT_TABLE_MODEL.holdsFor(draft)
         || job.stated()
-            .filter(
-                keys ->
-                    keys.takes(FineTuningDefaults.NewDefault.POOLED_CELLS)
-                        && keys.keys().at("/privacy/masked").asBoolean(true))
+            .filter(keys -> keys.keys().at("/privacy/masked").asBoolean(true))
             .isEmpty()) {
       return Optional.empty();
     }
@@ -94,7 +90,6 @@ final class SmallSites {
             ? job.withCohort(
                 draft, rules.cohort(), Math.max(PrivacyRules.FEWEST_MEMBERS, rules.quorum()))
             : draft;
-    return PooledTableProgram.of(enough, leastCell, sites)
-        .map(each -> new Submission(each, List.of(), job.openKeys(), job.stated()));
+    return PooledTableProgram.of(enough, leastCell, sites).map(job::with);
   }
 }

@@ -14,8 +14,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A job cannot change once it has begun. So it stays queued while a site is away that may be older,
- * or that its open cohort should have.
+ * A job cannot change once it has begun. So it stays queued while a site is away whose size or
+ * values may shape it, or that its open cohort should have.
  *
  * @param serving whether the coordinator outlasts its jobs
  * @param forEver whether a job without its quorum waits without an end
@@ -38,15 +38,11 @@ public record StartWait(boolean serving, boolean forEver, long reconnectMillis, 
     JobSpec job = submission.job();
     RoundRules rules = job.round();
     boolean needsValues = submission.takesValues() && SiteValues.hasOpenCategory(job);
-    // A site that was older when it left may have been upgraded since.
+
     List<Facts.Site> doubtful =
         facts.away().stream()
-            .filter(
-                site ->
-                    takesAll
-                        || needsValues
-                        || site.presence() == Facts.Presence.AWAY_SINCE_UPGRADE
-                        || !site.canRun(job))
+            .filter(site -> takesAll || needsValues || site.presence() == Facts.Presence.NEVER_SEEN)
+            .map(site -> site.awayFrom(job))
             .toList();
     // An open cohort was estimated from all sites, also those that only validate.
     int expected = rules.cohort() - (takesAll ? ValidationJob.sites(job).size() : 0);

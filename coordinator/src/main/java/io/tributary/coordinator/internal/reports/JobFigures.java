@@ -214,7 +214,7 @@ public final class JobFigures {
     return new Sheet.Facts("Privacy and participation", settings);
   }
 
-  /** A table whose CSV file has the column names that scripts know from earlier releases. */
+  /** A table whose CSV file has fixed column names, because scripts read them. */
   static Sheet.Table table(String title, List<String> heads, List<List<Object>> rows) {
     return new Sheet.Table(
         title,

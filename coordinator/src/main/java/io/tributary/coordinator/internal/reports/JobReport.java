@@ -3,7 +3,6 @@ package io.tributary.coordinator.internal.reports;
 import static io.tributary.common.page.Sheet.facts;
 import static io.tributary.common.page.Sheet.row;
 
-import io.tributary.common.base.StatedJob;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.Measure;
@@ -31,7 +30,6 @@ import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.ModelRow;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.store.DeletedJobs;
-import io.tributary.coordinator.store.StoredFallbacks;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
@@ -285,10 +283,7 @@ public final class JobReport {
             Cell.of(Sha256.hex(row.jobJson().toByteArray()), Look.CODE),
             "SHA-256 of the " + (row.spec().analysis() == null ? "model" : "result"),
             kept.map(record -> Cell.of(record.modelDigest(), Look.CODE)).orElse(null));
-    new StoredFallbacks(home)
-        .stated(row)
-        .flatMap(StatedJob::defaultsVersion)
-        .ifPresent(version -> origin.putAll(facts("defaults", version.toString())));
+
     origin.putAll(about);
     return new Sheet.Facts("Digests and versions", origin);
   }

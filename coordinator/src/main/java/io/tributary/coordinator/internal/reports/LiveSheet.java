@@ -96,7 +96,8 @@ public final class LiveSheet {
 
   public Sheet live(
       JobView view, JobStatus status, List<JobView> all, SortedMap<String, Sites.LastWord> words) {
-    return live(new JobDetails(view, status), all, words, List.of());
+    return live(
+        new JobDetails(view, status, List.of(), List.of(), null, List.of()), all, words, List.of());
   }
 
   /** The same with the job's notes and contributors, and the facts of its model. */

@@ -57,7 +57,7 @@ final class RoundSections {
     return sections;
   }
 
-  /** Returns the scores that the CSV files of release 0.4.0 lack. */
+  /** Returns the scores besides the loss, the headline and the AUC. */
   static List<Measure> further(JobSpec job) {
     return Measure.of(job).stream()
         .filter(

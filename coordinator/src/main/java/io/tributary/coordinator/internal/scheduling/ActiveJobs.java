@@ -44,7 +44,7 @@ import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.ModelRow;
 import io.tributary.coordinator.ledger.TaskRow;
 import io.tributary.coordinator.store.SpoolUploadStore;
-import io.tributary.coordinator.store.StoredFallbacks;
+import io.tributary.coordinator.store.StoredPlans;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -93,7 +93,7 @@ final class ActiveJobs {
     private final SiteWait wait;
     private final LostSites lost;
     private final String submitter;
-    private final StoredFallbacks stored;
+    private final StoredPlans stored;
     private final Set<SiteName> described = new HashSet<>(); // have reported their conversations
     private final Countdown answering = new Countdown(ports.timer(), this::lookAgain);
     private boolean starting; // its runner starts when the sites have answered
@@ -102,11 +102,8 @@ final class ActiveJobs {
     private boolean parked; // it lacks sites, or an older job has taken its slot back
 
     private Job(
-        JobRow row,
-        StoredFallbacks stored,
-        JobStores.Stores stores,
-        Consumer<RoundRecord> journal) {
-      Set<String> openKeys = stored.of(row).openKeys();
+        JobRow row, StoredPlans stored, JobStores.Stores stores, Consumer<RoundRecord> journal) {
+      Set<String> openKeys = stored.openKeys(row);
       List<String> statedTimes = stored.statedTimes(row);
       this.row = row;
       this.stored = stored;
@@ -155,7 +152,7 @@ final class ActiveJobs {
                   ports.timer(),
                   ports.clock(),
                   this::lookAgain),
-              new LateFallbacks(row, ledger, stored),
+              new Unmasking(row, ledger, stored),
               runner,
               answers,
               membership,
@@ -309,8 +306,7 @@ final class ActiveJobs {
         return sites.send(
             site,
             message.toBuilder()
-                .setTaskOffer(
-                    message.getTaskOffer().toBuilder().setJobJson(version(site).spelling(row)))
+                .setTaskOffer(message.getTaskOffer().toBuilder().setJobJson(row.jobJson()))
                 .build());
       }
       boolean sent = sites.send(site, message);
@@ -376,9 +372,7 @@ final class ActiveJobs {
       }
     }
 
-    /**
-     * A job that fails for lack of sites holds no leases, and an older site has given no answer.
-     */
+    /** A job that fails for lack of sites holds no leases, and a site may have given no answer. */
     private boolean awaitsEnd(SiteName site, Farewell end) {
       return lacking(site, this).isEmpty()
           && (answers.of(site).kind() != AnswerRow.Kind.NONE
@@ -450,8 +444,7 @@ final class ActiveJobs {
    * Takes a job up; nothing happens before its runner is started. Sites that owe it a task are its
    * own.
    */
-  Job add(
-      JobRow row, StoredFallbacks stored, JobStores.Stores stores, Consumer<RoundRecord> journal) {
+  Job add(JobRow row, StoredPlans stored, JobStores.Stores stores, Consumer<RoundRecord> journal) {
     membership.refresh();
     membership.refreshExpiries();
     Job job = new Job(row, stored, stores, journal);
@@ -618,12 +611,12 @@ final class ActiveJobs {
     } else if (job.isPresent() && lacking.isPresent()) {
       LOG.warn("job={} site={} is not asked: {}", row.name(), site, lacking.get());
       take(job.get(), new AnswerRow(site, AnswerRow.Kind.DECLINED, lacking.get()));
-    } else if (job.isPresent()) { // an older site answers by what it does with its next task
+    } else if (job.isPresent()) { // a simulated site answers by what it does with its next task
       AnswerRow before = job.get().answers.of(site);
       take(job.get(), before.kind() == AnswerRow.Kind.ACCEPTED ? before : AnswerRow.none(site));
     }
     if (asks || can.contains(Caller.JOB_NEWS)) {
-      ByteString json = version(site).spelling(row);
+      ByteString json = row.jobJson();
       boolean unusedSent =
           sites.send(
               site,
@@ -678,8 +671,8 @@ final class ActiveJobs {
   }
 
   /**
-   * Hears a site's answer to a task before the job does. An older site has no other way to decline
-   * a job than to turn down the offer of a round.
+   * Hears a site's answer to a task before the job does. A site without {@link Caller#ANSWERS},
+   * such as a simulated one, declines a job by turning down the offer of a round.
    */
   void taskAnswered(Job job, SiteName site, TaskId task, TaskAnswer answer) {
     boolean answersJob =

@@ -187,8 +187,7 @@ final class JobAnswers {
 
   private Standing standing(SiteName site) {
     if (membership.isStranger(site)) {
-      // Scripts of earlier releases may invite the sites of analysis.sites after they have
-      // submitted.
+      // The sites of analysis.sites may be invited after the job was submitted.
       boolean mayBeInvited = job.spec().sites() == null && of(site).kind() == AnswerRow.Kind.NONE;
       return new Standing(mayBeInvited ? Kind.AWAY : Kind.DECLINED, Membership.STRANGER);
     }
@@ -209,6 +208,6 @@ final class JobAnswers {
   private Standing presence(SiteName site) {
     return membership.isConnected(site)
         ? Standing.READY
-        : new Standing(Kind.AWAY, membership.whyAway(site));
+        : new Standing(Kind.AWAY, membership.whyAway(site, job.spec()));
   }
 }

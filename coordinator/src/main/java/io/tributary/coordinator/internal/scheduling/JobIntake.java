@@ -4,17 +4,15 @@ import static io.tributary.common.config.UserErrorException.refused;
 
 import com.google.protobuf.ByteString;
 import io.tributary.common.algorithm.Custom;
+import io.tributary.common.base.ReadJobs;
+import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.history.PlanNote;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.TaskJobs;
 import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.job.internal.keys.SiteValues;
-import io.tributary.common.older.EarlierDefaults;
-import io.tributary.common.older.KnownFallbacks;
-import io.tributary.common.older.StatedTimes;
 import io.tributary.common.program.AnalysisProgram;
 import io.tributary.common.receipts.Pseudonyms;
 import io.tributary.common.store.AtomicRename;
@@ -30,11 +28,10 @@ import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.store.ImportedModels;
-import io.tributary.coordinator.store.StoredFallbacks;
+import io.tributary.coordinator.store.StoredPlans;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -51,42 +48,21 @@ record JobIntake(
     Membership membership,
     Function<JobRow, String> described) {
 
-  /** Adds the fallbacks of a job that was read in this process; on any thread. */
+  /** Adds the stated keys of a job that was read in this process. */
   Submission submissionOf(JobSpec job) {
-    return membership.isDeployed() ? KnownFallbacks.of(job) : new Submission(job, List.of());
+    return membership.isDeployed() ? ReadJobs.submissionOf(job) : Submission.of(job);
   }
 
-  /** Returns a submission as it is stored and planned. A simulation has planned its job already. */
+  /** Returns a submission as it is stored and planned. */
   Submission completed(Submission sent) {
-    // The plain YAML of a table comes without the fallbacks that a command would add.
-    Submission given =
-        sent.stated()
-            .filter(any -> membership.isDeployed())
-            .filter(
-                any -> sent.job().data().features() != null && sent.withoutStatedKeys().isPlain())
-            .map(stated -> EarlierDefaults.withFallbacks(stated, sent.job()))
-            .orElse(sent)
-            .mapped(StatedTimes::unmarked);
-    if (given.job().data().features() != null && given.job().model().initialWeights() != null) {
-      return ImportedModels.of(home)
-          .startOf(given.job())
-          .map(start -> given.mapped(each -> SiteValues.asIn(start, each)))
-          .orElse(given);
-    } else if (given.job().analysis() == null) {
-      return given;
-    }
-    JobSpec job = AnalysisProgram.inNewestFormat(given.job());
-    return new Submission(
-        job,
-        Stream.iterate(
-                AnalysisProgram.forOlderSites(job),
-                Optional::isPresent,
-                older -> older.flatMap(AnalysisProgram::forOlderSites))
-            .flatMap(Optional::stream)
-            .filter(any -> membership.isDeployed())
-            .toList(),
-        given.openKeys(),
-        given.stated());
+    JobSpec job = AnalysisProgram.inNewestFormat(sent.job());
+    return sent.with(
+        job.data().features() == null || job.model().initialWeights() == null
+            ? job
+            : ImportedModels.of(home)
+                .startOf(job)
+                .map(start -> SiteValues.asIn(start, job))
+                .orElse(job));
   }
 
   void requireFreeName(JobSpec job) {
@@ -100,7 +76,7 @@ record JobIntake(
   JobRow add(Submission sent, String submitter) {
     Submission submission = completed(sent);
     JobSpec job = submission.job();
-    submission.choices().forEach(this::requireRunnable);
+    requireRunnable(job);
     int queued = ledger.countJobs(Set.of(JobState.QUEUED));
     if (queued >= options.maxQueuedJobs()) {
       throw refused(
@@ -109,9 +85,10 @@ record JobIntake(
               .formatted(queued, options.maxQueuedJobs()));
     }
     JobRow row = newRun(job);
-    new StoredFallbacks(home).keep(row, submission);
+    new StoredPlans(home).keep(row, submission);
     if (membership.isDeployed()) { // in a simulation, every time is firm
-      new StoredFallbacks(home).keepStatedTimes(row, StatedTimes.of(sent));
+      new StoredPlans(home)
+          .keepStatedTimes(row, sent.stated().map(StatedJob::statedTimes).orElse(List.of()));
     }
     new JobHistories(ledger, home).keepStart(row);
     if (!ledger.addJob(row)) {
@@ -139,12 +116,10 @@ record JobIntake(
 
   /** Stops a masked run, and queues the plan that it had replaced under the same name. */
   JobRow replaceByUnmasked(JobRow masked, String reason) {
-    StoredFallbacks stored = new StoredFallbacks(home);
-    StoredFallbacks.Unmasked plan = stored.unmasked(masked).orElseThrow();
+    StoredPlans stored = new StoredPlans(home);
+    StoredPlans.Unmasked plan = stored.unmasked(masked).orElseThrow();
     JobRow row = newRun(plan.spec());
-    stored.keep(
-        row,
-        new Submission(row.spec(), List.of(), stored.of(masked).openKeys(), stored.stated(masked)));
+    stored.keep(row, stored.of(masked).with(row.spec()));
     stored.keepStatedTimes(row, stored.statedTimes(masked));
     PlanNote begunAgain =
         PlanNote.of(
@@ -204,21 +179,11 @@ record JobIntake(
 
   /** Refuses unless a stored job is this one, and can go on. */
   void requireSame(JobRow row, Submission given) {
-    Submission settled = given.settledAs(row.spec().round()).sizedAs(row.spec());
-    JobSpec job = settled.job();
-    List<JobSpec> fallbacks = settled.fallbacks().stream().map(StatedTimes::unmarked).toList();
-    // The sites may have added values or secure aggregation to the job of a table.
-    boolean sameTable =
-        (job.data().features() != null || SiteValues.mayEnter(job))
-            && given.stated().isPresent()
-            && given
-                .stated()
-                .map(keys -> keys.keys().toString())
-                .equals(new StoredFallbacks(home).stated(row).map(keys -> keys.keys().toString()));
-    if (!sameTable
-        && !fallbacks.contains(row.spec())
-        && !Arrays.equals(
-            row.spec().toJson(), TaskJobs.continuing(row.jobJson().toByteArray(), job).toJson())) {
+    Submission begun = new StoredPlans(home).of(row);
+    JobSpec fitted = given.settledAs(row.spec().round()).sizedAs(row.spec()).job();
+    if (!given.goesOnWith(begun)
+        && !AnalysisProgram.inNewestFormat(fitted)
+            .equals(AnalysisProgram.inNewestFormat(row.spec()))) {
       throw refused(
           ("this home already has a job %s that is not the same as this one, %s: give the new one"
                   + " another name or choose another `home` in the configuration")

@@ -1,15 +1,20 @@
 package io.tributary.coordinator.internal.scheduling;
 
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.internal.sites.KeptBySite;
+import io.tributary.coordinator.internal.sites.SiteVersion;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.round.Attendance;
 import io.tributary.coordinator.store.EjectedSites;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -30,6 +35,7 @@ public final class Membership {
 
   private final Ledger ledger;
   private final EjectedSites ejected;
+  private final KeptBySite<SiteVersion> versions;
   private final Set<SiteName> seen = new HashSet<>();
   private final Set<SiteName> connected = new HashSet<>();
   private volatile Mode mode = Mode.SIMULATED;
@@ -38,7 +44,8 @@ public final class Membership {
   private Supplier<Map<SiteName, Instant>> expiries = Map::of;
   private Map<SiteName, Instant> expired = new HashMap<>();
 
-  public Membership(Ledger ledger, EjectedSites ejected) {
+  public Membership(Path home, Ledger ledger, EjectedSites ejected) {
+    this.versions = KeptBySite.versions(home);
     this.ledger = ledger;
     this.ejected = ejected;
   }
@@ -76,6 +83,22 @@ public final class Membership {
         ? "not connected, and its certificate expired at %s (`tributary certs invite` lets it join again)"
             .formatted(expired.get(site))
         : "not connected";
+  }
+
+  /** Adds that the site's client will not take a job when it returns, if that is known. */
+  String whyAway(SiteName site, JobSpec job) {
+    return whyAway(site)
+        + lastVersion(site).flatMap(known -> known.objection(job)).map(", and "::concat).orElse("");
+  }
+
+  Optional<SiteVersion> lastVersion(SiteName site) {
+    return versions.of(site);
+  }
+
+  void keepVersion(SiteName site, SiteVersion version) {
+    if (isDeployed()) {
+      versions.keep(site, Optional.of(version));
+    }
   }
 
   /** Returns those of a job's missing sites that the coordinator does not know, with the reason. */

@@ -47,7 +47,7 @@ public final class NeededSites {
    * A solve may be over in seconds. So if the quorum is open, it gives postponed sites {@code
    * round.start-wait-millis} in any case.
    *
-   * @param stated empty for a job of an earlier release
+   * @param stated empty for a job that a program has built
    */
   NeededSites(
       JobRow job,

@@ -4,7 +4,6 @@ import io.tributary.common.audit.Audit;
 import io.tributary.common.base.Submission;
 import io.tributary.common.history.PlanNote;
 import io.tributary.common.job.internal.keys.SiteValues;
-import io.tributary.common.program.Trait;
 import io.tributary.coordinator.internal.planning.Answers;
 import io.tributary.coordinator.internal.planning.Facts;
 import io.tributary.coordinator.internal.planning.Plan;
@@ -18,7 +17,7 @@ import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.round.Attendance;
-import io.tributary.coordinator.store.StoredFallbacks;
+import io.tributary.coordinator.store.StoredPlans;
 import java.nio.file.Path;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -59,7 +58,7 @@ final class QueuedPlans {
   private final Timer timer;
   private final Supplier<Audit> audit;
   private final Runnable lookAgain;
-  private final StoredFallbacks stored;
+  private final StoredPlans stored;
   private final long reconnectedMillis;
   private final Map<String, Pending> pending = new HashMap<>(); // by run
 
@@ -71,13 +70,13 @@ final class QueuedPlans {
       Timer timer,
       Supplier<Audit> audit,
       Runnable lookAgain) {
-    this.survey = new SiteSurvey(home, ledger, sites, jobs, timer);
+    this.survey = new SiteSurvey(home, sites, jobs, timer);
     this.ledger = ledger;
     this.membership = jobs.membership();
     this.timer = timer;
     this.audit = audit;
     this.lookAgain = lookAgain;
-    this.stored = new StoredFallbacks(home);
+    this.stored = new StoredPlans(home);
     this.reconnectedMillis = timer.nowMillis() + RECONNECT_MILLIS;
   }
 
@@ -105,7 +104,7 @@ final class QueuedPlans {
     boolean over = job.over().contains(StartWait.Clock.GATHERING);
     job.clocks.values().forEach(Countdown::reset);
     // An open cohort gathers its connected sites in any case.
-    return over && !stored.of(row).takesAllSites();
+    return over && !stored.openKeys(row).contains(Submission.COHORT);
   }
 
   /**
@@ -113,16 +112,11 @@ final class QueuedPlans {
    * that it fails with its sites' recorded reasons, and can be resumed once they have mended those.
    */
   Optional<JobRow> settle(JobRow row) {
-    Submission kept = stored.of(row);
-    Submission job =
-        new Submission(
-            kept.job(),
-            kept.fallbacks(),
-            kept.openKeys(),
-            membership.isDeployed() ? stored.stated(row) : Optional.empty());
-    if (!(Planner.mayChange(job)
-            || job.takesValues()
-            || (membership.isDeployed() && Trait.EXACT_TABLE_MODEL.holdsFor(row.spec())))
+    Submission job = stored.of(row);
+    // A simulation has planned its job already.
+    if (!(membership.isDeployed()
+            ? Submission.hasDefaults(job.job()) || job.takesValues()
+            : job.takesAllSites())
         || ledger.head(row.runId()).isPresent()
         || !ledger.answers(row.runId()).isEmpty()) {
       return Optional.of(row);
@@ -204,7 +198,7 @@ final class QueuedPlans {
                 ? "to start with all its sites"
                 : job.takesValues() && SiteValues.hasOpenCategory(job.job())
                     ? "to learn the sites' categories"
-                    : "because its defaults depend on the sites' versions");
+                    : "because its defaults depend on the sites");
   }
 
   private void keep(JobRow row, Plan.Outline plan) {
@@ -220,7 +214,7 @@ final class QueuedPlans {
     if (changed) {
       ledger.replaceJob(row.runId(), plan.job());
     }
-    // After a crash, the job is planned again from its fallback, and that plan lacks the cause.
+    // After a crash, the job is planned again as it was changed, and that plan lacks the cause.
     if (changed || stored.notes(row).isEmpty()) {
       stored.keepNotes(row.runId(), plan.notes());
     }

@@ -33,7 +33,7 @@ import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.store.CoordinatorHome;
-import io.tributary.coordinator.store.StoredFallbacks;
+import io.tributary.coordinator.store.StoredPlans;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -154,21 +154,12 @@ public final class ServedJobs implements Jobs {
 
   @Override
   public CompletableFuture<JobView> submit(JobSpec job) {
-    Submission known = intake.submissionOf(job);
-    return ask(() -> statuses.answer(add(known, ownUser())));
+    return ask(() -> statuses.answer(add(intake.submissionOf(job), ownUser())));
   }
 
   @Override
   public CompletableFuture<JobView> submit(JobSpec job, String submitter) {
-    return submit(intake.submissionOf(job), submitter);
-  }
-
-  @Override
-  public CompletableFuture<JobView> submit(
-      JobSpec job, List<JobSpec> fallbacks, Set<String> openKeys, String submitter) {
-    return ask(
-        () ->
-            statuses.answer(add(new Submission(job, fallbacks, openKeys), OneLine.of(submitter))));
+    return ask(() -> statuses.answer(add(intake.submissionOf(job), OneLine.of(submitter))));
   }
 
   public CompletableFuture<JobView> submit(Submission job, String submitter) {
@@ -177,10 +168,10 @@ public final class ServedJobs implements Jobs {
 
   @Override
   public CompletableFuture<JobView> submitOrGoOn(JobSpec job) {
-    return submitOrGoOn(intake.submissionOf(job));
+    return ask(() -> statuses.answer(addOrGoOn(intake.submissionOf(job))));
   }
 
-  /** The same with the fallbacks that a new job gets. */
+  /** The same with the keys of the job's file. */
   public CompletableFuture<JobView> submitOrGoOn(Submission job) {
     return ask(() -> statuses.answer(addOrGoOn(job)));
   }
@@ -197,7 +188,7 @@ public final class ServedJobs implements Jobs {
 
   @Override
   public CompletableFuture<JobSpec> spec(String name) {
-    return ask(() -> new StoredFallbacks(home).marked(views.named(name)));
+    return ask(() -> views.named(name).spec());
   }
 
   @Override
@@ -269,6 +260,7 @@ public final class ServedJobs implements Jobs {
 
   /** Goes on with every job that ran when the last process ended, then starts queued ones. */
   public void start() {
+    stopJobsOfRemovedMethod();
     unconfirmed.holdBack();
     views.changed();
     List<JobRow> all = ledger.jobs();
@@ -296,12 +288,25 @@ public final class ServedJobs implements Jobs {
     startQueued();
   }
 
+  /** Going on would change their learning rate in silence. Their models and logs stay. */
+  private void stopJobsOfRemovedMethod() {
+    for (JobRow row : ledger.jobs(JobState.LIVE, Integer.MAX_VALUE)) {
+      if (new StoredPlans(home).hasRuleForProse(row)) {
+        String why =
+            "the upgrade has removed its schedule of rounds: `tributary job clone %s --name NEW --from-head` goes on from its model"
+                .formatted(row.name());
+        ledger.setJobState(row.runId(), JobState.STOPPED, why);
+        LOG.warn("job={} is stopped, because {}", row.name(), why);
+        announce(row(row.runId()));
+      }
+    }
+  }
+
   private void validate(JobRow row) {
     try {
       intake
           .validationOf(row, views)
-          .ifPresent(
-              job -> add(new Submission(job, List.of()), ledger.submitter(row.runId()).orElse("")));
+          .ifPresent(job -> add(Submission.of(job), ledger.submitter(row.runId()).orElse("")));
     } catch (UserErrorException e) {
       LOG.warn("job={} is not validated: {}", row.name(), e.getMessage());
     }
@@ -374,7 +379,7 @@ public final class ServedJobs implements Jobs {
   }
 
   private Job assemble(JobRow row) {
-    StoredFallbacks stored = new StoredFallbacks(home);
+    StoredPlans stored = new StoredPlans(home);
     try {
       return active.add(row, stored, stores.open(row), stores.journal(row));
     } catch (IOException e) {

@@ -7,7 +7,6 @@ import io.tributary.common.job.internal.JobStudy;
 import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.time.Durations;
 import io.tributary.common.tls.SiteName;
-import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.common.wire.v1.Catalogue;
 import io.tributary.common.wire.v1.CheckAnswer;
@@ -22,10 +21,7 @@ import io.tributary.coordinator.internal.planning.SiteAnswer;
 import io.tributary.coordinator.internal.planning.Willingness;
 import io.tributary.coordinator.internal.sites.ConnectedSites;
 import io.tributary.coordinator.internal.sites.KeptBySite;
-import io.tributary.coordinator.internal.sites.SiteVersion;
 import io.tributary.coordinator.job.Timer;
-import io.tributary.coordinator.ledger.JobRow;
-import io.tributary.coordinator.ledger.Ledger;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -55,30 +51,26 @@ final class SiteSurvey {
   private record Poll(
       JobSpec job, Set<String> awaited, Answers answers, CompletableFuture<Answers> done) {}
 
-  private final Ledger ledger;
   private final Membership membership;
   private final ConnectedSites connected;
   private final ActiveJobs jobs;
   private final Timer timer;
-  private final KeptBySite<SiteVersion> versions;
   private final KeptBySite<SiteLimits> limits;
   private final Map<Long, Poll> polls = new HashMap<>();
   private long lastPoll;
 
-  SiteSurvey(Path home, Ledger ledger, ConnectedSites connected, ActiveJobs jobs, Timer timer) {
-    this.ledger = ledger;
+  SiteSurvey(Path home, ConnectedSites connected, ActiveJobs jobs, Timer timer) {
+
     this.membership = jobs.membership();
     this.connected = connected;
     this.jobs = jobs;
     this.timer = timer;
-    this.versions = KeptBySite.versions(home);
     this.limits = KeptBySite.limits(home);
   }
 
-  void connected(SiteName site, List<String> capabilities) {
-    if (membership.isDeployed()) {
-      versions.keep(site, Optional.of(new SiteVersion(capabilities)));
-    }
+  /** The site may have come back with another policy, which it tells once it has read its data. */
+  void forgetLimits(SiteName site) {
+    limits.keep(site, Optional.empty());
   }
 
   void told(SiteName site, Catalogue catalogue) {
@@ -97,51 +89,24 @@ final class SiteSurvey {
         .filter(site -> !ValidationJob.sites(job).contains(site.value()))
         .filter(site -> !membership.isEjected(site) && !membership.isStranger(site))
         .sorted()
-        .map(site -> describe(site, submission.fallbacks()))
+        .map(this::describe)
         .toList();
   }
 
-  private Facts.Site describe(SiteName site, List<JobSpec> fallbacks) {
-    Optional<SiteVersion> version = versions.of(site);
+  private Facts.Site describe(SiteName site) {
     Facts.Presence presence =
         membership.wasSeen(site) ? Facts.Presence.AWAY : Facts.Presence.NEVER_SEEN;
-    if (version.isEmpty() && membership.wasSeen(site) && !fallbacks.isEmpty()) {
-      presence = Facts.Presence.AWAY_SINCE_UPGRADE;
-      version = Optional.of(byEarlierJobs(site, fallbacks.get(fallbacks.size() - 1)));
-    }
+
     return new Facts.Site(
         site.value(),
         membership.isConnected(site) ? Facts.Presence.CONNECTED : presence,
         membership.whyAway(site),
-        version,
+        membership.lastVersion(site),
         limits.of(site));
   }
 
-  /** Earlier coordinators kept no versions, but a site can still do what it has done. */
-  private SiteVersion byEarlierJobs(SiteName site, JobSpec oldest) {
-    List<JobSpec> done =
-        ledger.jobs().stream()
-            .filter(
-                job ->
-                    job.spec().model().base() != null
-                        && ledger.contributors(job.runId()).contains(site))
-            .map(JobRow::spec)
-            .toList();
-    return new SiteVersion(
-        Caller.CAPABILITIES.stream()
-            .filter(each -> needs(oldest, each) || done.stream().anyMatch(job -> needs(job, each)))
-            .toList());
-  }
-
-  private static boolean needs(JobSpec job, String capability) {
-    return new SiteVersion(
-            Caller.CAPABILITIES.stream().filter(other -> !other.equals(capability)).toList())
-        .objection(job)
-        .isPresent();
-  }
-
   /** Returns the facts of a job that would start now. */
-  Facts factsNow(Submission job) {
+  private Facts factsNow(Submission job) {
     return new Facts(Facts.Purpose.PREVIEW, sites(job), new HashMap<>(), Optional.empty());
   }
 
@@ -216,9 +181,8 @@ final class SiteSurvey {
           || !(question.only().isEmpty() || question.only().contains(name))) {
         continue;
       }
-      SiteVersion version = jobs.version(site);
-      Optional<String> objection = version.objection(job);
-      boolean canAnswer = !version.isFirstRelease() && objection.isEmpty();
+      Optional<String> objection = jobs.version(site).objection(job);
+      boolean canAnswer = objection.isEmpty();
       answers.put(name, canAnswer ? SILENCE : SiteAnswer.assumed(objection.orElse(null)));
       if (canAnswer && !silent.contains(name)) {
         poll.awaited().add(name);

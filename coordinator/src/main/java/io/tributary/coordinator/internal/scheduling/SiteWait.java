@@ -63,8 +63,8 @@ final class SiteWait {
   private Attendance attendance = new Attendance(new TreeMap<>(), 0, false);
   private final boolean takesAllSites;
   private final NeededSites needed;
-  private final LateFallbacks fallbacks;
-  private final Countdown fallbackWait;
+  private final Unmasking unmasking;
+  private final Countdown unmaskWait;
   private Optional<String> replacement = Optional.empty();
   private boolean settled; // the job is about to end, or to be replaced
   private @Nullable Hold hold;
@@ -81,7 +81,7 @@ final class SiteWait {
       Set<String> openKeys,
       List<String> statedTimes,
       NeededSites needed,
-      LateFallbacks fallbacks,
+      Unmasking unmasking,
       JobRunner runner,
       JobAnswers answers,
       Membership membership,
@@ -93,8 +93,8 @@ final class SiteWait {
     this.runner = runner;
     this.takesAllSites = openKeys.contains(Submission.COHORT);
     this.needed = needed;
-    this.fallbacks = fallbacks;
-    this.fallbackWait = new Countdown(timer, lookAgain);
+    this.unmasking = unmasking;
+    this.unmaskWait = new Countdown(timer, lookAgain);
     this.answers = answers;
     this.membership = membership;
     this.timer = timer;
@@ -140,13 +140,13 @@ final class SiteWait {
     RoundRules rules = job.spec().round();
     boolean blocked = lacksSites && stopsClock() && !runner.isOpening();
     boolean bounded = !waitsForEver() || dependsOnFailingSite();
-    long waitMillis = Timeout.START_WAIT.millis(rules.startWaitMillis());
+    long waitMillis = rules.startWaitMillis();
     ownWait.runWhile(blocked && bounded && !postponed, waitMillis);
     stewardWait.runWhile(blocked && bounded, RoundRules.MAX_WAIT_MILLIS);
     lastAnswers.runWhile(outlook == Outlook.FAILS, NOTICE_MILLIS);
     cohortWait.runWhile(!lacksSites && gathersOnlyLostSites(), rules.rejoinGraceMillis());
-    fallbackWait.runWhile(lacksSites && hasFallback(), rules.rejoinGraceMillis());
-    if (fallbackWait.isOver()
+    unmaskWait.runWhile(lacksSites && canUnmask(), rules.rejoinGraceMillis());
+    if (unmaskWait.isOver()
         || lastAnswers.isOver()
         || (outlook == Outlook.FAILS && blocked && !answers.awaitsAny())) {
       giveUp("");
@@ -290,24 +290,20 @@ final class SiteWait {
   }
 
   /** Sites that are only postponed, or still asked, come by themselves. */
-  private boolean hasFallback() {
+  private boolean canUnmask() {
     return Stream.of(Kind.AWAY, Kind.FAILING, Kind.DECLINED)
             .anyMatch(kind -> attendance.count(kind) > 0)
-        && (fallbacks.whyUnmask(attendance).isPresent()
-            || fallbacks.whyComplete(attendance, runner.roundsDone()).isPresent());
+        && unmasking.whyUnmask(attendance).isPresent();
   }
 
-  /** Ends the wait, by a fallback if there is one. */
+  /** Ends the wait, by a new run without secure aggregation if that helps. */
   private void giveUp(String after) {
     settled = true;
     close();
-    replacement = fallbacks.whyUnmask(attendance);
-    Optional<String> complete = fallbacks.whyComplete(attendance, runner.roundsDone());
+    replacement = unmasking.whyUnmask(attendance);
+
     if (replacement.isPresent()) {
       runner.pause("the job begins again");
-      return;
-    } else if (complete.isPresent()) {
-      runner.complete(complete.get());
       return;
     }
     failure =
@@ -381,9 +377,9 @@ final class SiteWait {
     return Optional.ofNullable(failure);
   }
 
-  /** See {@link LateFallbacks#advice}. */
+  /** See {@link Unmasking#advice}. */
   String advice() {
-    return fallbacks.advice(attendance);
+    return unmasking.advice(attendance);
   }
 
   /** Why a new run is to take the job's place, if one is. */
@@ -393,7 +389,7 @@ final class SiteWait {
 
   void close() {
     needed.close();
-    List.of(notice, lastAnswers, ownWait, stewardWait, cohortWait, fallbackWait, repeat)
+    List.of(notice, lastAnswers, ownWait, stewardWait, cohortWait, unmaskWait, repeat)
         .forEach(Countdown::reset);
   }
 }

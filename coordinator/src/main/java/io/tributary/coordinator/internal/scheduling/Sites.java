@@ -19,7 +19,6 @@ import io.tributary.common.wire.v1.LogRequest;
 import io.tributary.common.wire.v1.Refusal;
 import io.tributary.coordinator.SiteView;
 import io.tributary.coordinator.internal.planning.PlanView;
-import io.tributary.coordinator.internal.planning.Planner;
 import io.tributary.coordinator.internal.sites.Catalogues;
 import io.tributary.coordinator.internal.sites.ConnectedSites;
 import io.tributary.coordinator.internal.sites.ReadingBudget;
@@ -210,11 +209,6 @@ public final class Sites {
 
   // ---- who could take part ----
 
-  /** Returns the job or fallback that the sites' releases allow now. */
-  public CompletableFuture<JobSpec> choice(Submission job) {
-    return ask(() -> Planner.draft(job, plans.survey.factsNow(job)));
-  }
-
   /** Plans a job with the sites that are here now; nothing is trained or kept. */
   public CompletableFuture<PlanView> plan(Submission job, boolean asksStewards) {
     return OwnerThread.ask(
@@ -331,7 +325,8 @@ public final class Sites {
       if (trusted) {
         jobs.connected(site);
       }
-      plans.survey.connected(site, capabilities);
+      plans.survey.forgetLimits(site);
+      jobs.membership().keepVersion(site, jobs.version(site));
       plans.sitesChanged();
       if (violations.containsKey(site)) {
         Runnable passed =

@@ -16,8 +16,8 @@ import java.util.stream.Collectors;
 import org.slf4j.LoggerFactory;
 
 /**
- * What each site told of itself when it was last connected, in a file of its name. That only
- * chooses defaults, so it is not forced to disk. Confined to the owner's thread.
+ * What each site told of itself when it was last connected, in a file of its name. A plan only
+ * reports that, so it is not forced to disk. Confined to the owner's thread.
  */
 public final class KeptBySite<T> {
   public static final String VERSIONS = "site-versions";
@@ -50,7 +50,7 @@ public final class KeptBySite<T> {
                 .getBytes(StandardCharsets.UTF_8));
   }
 
-  /** A file has the protocol's message. Sites of older releases have none. */
+  /** A file has the protocol's message. */
   public static KeptBySite<SiteLimits> limits(Path home) {
     return new KeptBySite<>(
         home.resolve(LIMITS),

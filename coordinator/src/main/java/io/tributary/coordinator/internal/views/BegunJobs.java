@@ -4,7 +4,6 @@ import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.coordinator.JobReader;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -15,12 +14,10 @@ import org.jspecify.annotations.NullMarked;
 public final class BegunJobs {
   private BegunJobs() {}
 
-  /** Returns the job of the same name with its stated keys. Only jobs with defaults need it. */
+  /** Returns the job of the same name with its stated keys. */
   public static Optional<Submission> like(StatedJob file, Supplier<JobReader> jobs) {
     try {
-      return file.pretrained() == null && !file.states("data.features")
-          ? Optional.empty()
-          : Optional.of(named(file.keys().path("name").asText(), jobs.get()));
+      return Optional.of(named(file.keys().path("name").asText(), jobs.get()));
     } catch (UserErrorException e) {
       return Optional.empty(); // a new home or a new job; its start reports anything else
     }
@@ -29,7 +26,6 @@ public final class BegunJobs {
   public static Submission named(String name, JobReader jobs) {
     return new Submission(
         jobs.spec(name),
-        List.of(),
         Set.of(),
         jobs.stated(name).map(json -> StatedJob.fromJson(json, "job " + name)));
   }

@@ -12,7 +12,7 @@ import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.store.HomeLedger;
-import io.tributary.coordinator.store.StoredFallbacks;
+import io.tributary.coordinator.store.StoredPlans;
 import io.tributary.coordinator.store.StoredRemarks;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -54,12 +54,12 @@ public final class HomeJobs implements JobReader {
 
   @Override
   public JobSpec spec(String name) {
-    return see(views -> new StoredFallbacks(home).marked(views.named(name)));
+    return see(views -> views.named(name).spec());
   }
 
   @Override
   public Optional<String> stated(String name) {
-    return see(views -> new StoredFallbacks(home).stated(views.named(name)).map(StatedJob::toJson));
+    return see(views -> new StoredPlans(home).stated(views.named(name)).map(StatedJob::toJson));
   }
 
   @Override

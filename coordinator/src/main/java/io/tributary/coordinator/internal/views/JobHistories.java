@@ -15,8 +15,8 @@ import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.store.ImportedModels;
-import io.tributary.coordinator.store.StoredFallbacks;
 import io.tributary.coordinator.store.StoredHistories;
+import io.tributary.coordinator.store.StoredPlans;
 import io.tributary.coordinator.store.StoredRemarks;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -75,11 +75,9 @@ public final class JobHistories {
   /** Writes down what a new job starts from, since those files may be deleted later. */
   public void keepStart(JobRow job) {
     Optional<BaseModel> base = Optional.ofNullable(job.spec().model().base());
-    for (BaseModel each : new StoredFallbacks(home).asSubmitted(job.runId(), job.spec()).bases()) {
-      if (stored.ofBase(each).flatMap(ModelHistory::lastJob).isEmpty()) {
-        Histories.ofBase(each).ifPresent(stored::keepOfBase);
-      }
-    }
+    base.filter(each -> stored.ofBase(each).flatMap(ModelHistory::lastJob).isEmpty())
+        .flatMap(Histories::ofBase)
+        .ifPresent(stored::keepOfBase);
     if (job.spec().model().initialWeights() != null || base.flatMap(stored::ofBase).isPresent()) {
       stored.keepStart(job.runId(), traceStart(job, recorded -> true));
     }
@@ -191,7 +189,7 @@ public final class JobHistories {
             own.map(kept -> records.subList(0, records.indexOf(kept) + 1)).orElse(records),
             rounds);
     List<PlanNote> plan =
-        new StoredFallbacks(home)
+        new StoredPlans(home)
             .notes(job).stream().flatMap(note -> note.after(sites.keySet()).stream()).toList();
     return withReports(
             Kinds.with(withClasses(job, own), "plan", plan), records, own, sites.keySet())

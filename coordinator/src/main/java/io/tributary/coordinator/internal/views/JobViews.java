@@ -30,7 +30,7 @@ import io.tributary.coordinator.ledger.ModelRow;
 import io.tributary.coordinator.ledger.NewestMap;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.store.DeletedJobs;
-import io.tributary.coordinator.store.StoredFallbacks;
+import io.tributary.coordinator.store.StoredPlans;
 import java.nio.file.Path;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -93,7 +93,7 @@ public final class JobViews {
   /** Returns the state that every view for people shows. To programs, a waiting job is running. */
   public static ShownState state(JobView view) {
     ShownState state = ShownState.of(view.state());
-    // An older coordinator sends only the second mark.
+
     boolean waits =
         Boolean.TRUE.equals(view.waiting()) || Boolean.TRUE.equals(view.waitsForSites());
     return state == ShownState.RUNNING && waits ? ShownState.WAITING : state;
@@ -157,14 +157,12 @@ public final class JobViews {
         notes.stream().map(note -> KebabCase.of(note.kind())).toList());
   }
 
-  /** Returns a job's notes with their kinds, which an older coordinator does not send. */
+  /** Returns a job's notes with their kinds. */
   public static List<JobNote> notesIn(JobDetails job) {
     List<String> texts = job.notes();
-    return job.noteKinds().size() != texts.size()
-        ? texts.stream().map(JobNote::ofOlder).toList()
-        : IntStream.range(0, texts.size())
-            .mapToObj(i -> JobNote.of(job.noteKinds().get(i), texts.get(i)))
-            .toList();
+    return IntStream.range(0, texts.size())
+        .mapToObj(i -> JobNote.of(job.noteKinds().get(i), texts.get(i)))
+        .toList();
   }
 
   /** Returns the job that scores a job's model at its validation sites, once there is one. */
@@ -240,7 +238,7 @@ public final class JobViews {
   private List<JobNote> notesOf(JobRow row, List<RoundRecord> records) {
     DataCoverage coverage = new DataCoverage(row.spec());
     records.forEach(coverage::add);
-    StoredFallbacks stored = new StoredFallbacks(home);
+    StoredPlans stored = new StoredPlans(home);
     List<String> method =
         methodNotes.computeIfAbsent(
             row,
@@ -361,7 +359,8 @@ public final class JobViews {
         last.bytesDown(),
         last.seconds(),
         last.peakResidentBytes(),
-        last.roundsAtMost());
+        last.roundsAtMost(),
+        null);
   }
 
   /** A job that is not worked on, as the ledger has it. */
@@ -384,7 +383,8 @@ public final class JobViews {
         records.stream().mapToLong(RoundRecord::bytesDown).sum(),
         records.stream().mapToDouble(RoundRecord::seconds).sum(),
         null,
-        row.spec().analysis() == null ? null : true);
+        row.spec().analysis() == null ? null : true,
+        null);
   }
 
   /** Who took part in the last round, and which of the job's sites are there now. */

@@ -2,7 +2,6 @@ package io.tributary.coordinator.internal.views;
 
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.Measure;
-import io.tributary.coordinator.job.RoundRecord;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -17,10 +16,6 @@ public final class ShownLoss {
   /** Whether differential privacy adds noise to the job's loss, and withholds its exact scores. */
   public static boolean isNoisy(JobSpec job) {
     return Measure.isNoisy(job);
-  }
-
-  public static @Nullable Double of(JobSpec job, RoundRecord record) {
-    return record.heldOut() == null ? null : of(job, record.heldOut().loss());
   }
 
   public static @Nullable Double of(JobSpec job, @Nullable Double loss) {

@@ -64,6 +64,8 @@ class AdminServerTest {
           10,
           20,
           1.5,
+          null,
+          null,
           null);
 
   @TempDir Path home;
@@ -120,7 +122,6 @@ class AdminServerTest {
     assertThat(response.body())
         .contains("\"job\":\"job\"", "\"phase\":\"collecting\"", "\"total\":9")
         .doesNotContain("null");
-    assertThat(request("GET", "/v1/rounds", token()).body()).isEqualTo("[]");
   }
 
   @Test
@@ -135,7 +136,7 @@ class AdminServerTest {
   void knowsItsPathsAndTheirMethods() throws Exception {
     assertThat(request("GET", "/v1/else", token()).statusCode()).isEqualTo(404);
     assertThat(request("POST", "/v1/jobs/a/explode", token()).statusCode()).isEqualTo(404);
-    for (String path : List.of("/v1/status", "/v1/rounds", "/v1/jobs/a")) {
+    for (String path : List.of("/v1/status", "/v1/jobs/a")) {
       HttpResponse<String> response = request("POST", path, token());
       assertThat(response.statusCode()).as(path).isEqualTo(405);
       assertThat(response.headers().firstValue("Allow")).as(path).hasValue("GET");
@@ -275,7 +276,23 @@ class AdminServerTest {
   /** Answers at once, and remembers what it was asked. */
   private static final class FakeDesk implements Jobs {
     static final JobView VIEW =
-        new JobView("first", "first.0", "queued", null, 0, 1, null, null, "2026-01-01T00:00:00Z");
+        new JobView(
+            "first",
+            "first.0",
+            "queued",
+            null,
+            0,
+            1,
+            null,
+            null,
+            "2026-01-01T00:00:00Z",
+            null,
+            null,
+            null,
+            null,
+            null,
+            null,
+            null);
 
     final List<JobSpec> submitted = new CopyOnWriteArrayList<>();
     final List<String> asked = new CopyOnWriteArrayList<>();
@@ -300,7 +317,8 @@ class AdminServerTest {
 
     @Override
     public CompletableFuture<JobDetails> show(String name) {
-      return CompletableFuture.completedFuture(new JobDetails(VIEW, STATUS));
+      return CompletableFuture.completedFuture(
+          new JobDetails(VIEW, STATUS, List.of(), List.of(), null, List.of()));
     }
 
     @Override

@@ -68,7 +68,22 @@ class JobOverviewTest {
     }
     all.add(
         new JobView(
-            name, run, "completed", null, losses.length, losses.length, "model 1", null, ""));
+            name,
+            run,
+            "completed",
+            null,
+            losses.length,
+            losses.length,
+            "model 1",
+            null,
+            "",
+            null,
+            null,
+            null,
+            null,
+            null,
+            null,
+            null));
   }
 
   @Test
@@ -126,7 +141,7 @@ class JobOverviewTest {
         Kinds.with(
             LiveSheetTest.round(1, 1),
             "held-out",
-            new RoundRecord.HeldOut(1.0, 200, 200, "", List.of(), scores, null));
+            new RoundRecord.HeldOut(1.0, 200, 200, "", List.of(), scores, null, null, null, null));
 
     assertThat(JobScore.ofNewest(LiveSheetTest.JOB, List.of(record)))
         .contains(new JobScore("AUC", 0.875, 1.0, false, null));

@@ -51,6 +51,8 @@ class LiveSheetTest {
         0,
         0,
         0,
+        null,
+        null,
         null);
   }
 
@@ -66,10 +68,28 @@ class LiveSheetTest {
 
   private static List<Sheet.Section> live(
       LiveSheet sheet, String state, String model, List<RoundRecord> history) {
-    JobView view = new JobView("t", "t.0badcafe", state, null, 300, 300, model, null, "");
+    JobView view =
+        new JobView(
+            "t",
+            "t.0badcafe",
+            state,
+            null,
+            300,
+            300,
+            model,
+            null,
+            "",
+            null,
+            null,
+            null,
+            null,
+            null,
+            null,
+            null);
     JobStatus status =
         new JobStatus(
-            "t", state, null, 300, 300, null, null, null, model, List.of(), history, 0, 0, 0, null);
+            "t", state, null, 300, 300, null, null, null, model, List.of(), history, 0, 0, 0, null,
+            null, null);
     return sheet.live(view, status, List.of(view), new TreeMap<>()).sections();
   }
 
@@ -152,7 +172,9 @@ class LiveSheetTest {
             "ada",
             List.of("north"),
             Map.of("south", "away"),
-            waits);
+            waits,
+            null,
+            null);
     JobStatus status =
         new JobStatus(
             "t",
@@ -169,6 +191,8 @@ class LiveSheetTest {
             0,
             0,
             0,
+            null,
+            null,
             null);
     return sheet().live(view, status, List.of(view), new TreeMap<>());
   }

@@ -17,16 +17,22 @@ import org.junit.jupiter.api.Test;
 
 class JobFitTest {
   private static final JobSpec JOB =
-      new JobSpec(
-          "fit",
-          1L,
-          1,
-          null,
-          new ModelSpec(null, 256, 16, 1, 2, 32, 16),
-          null,
-          new LocalTraining(null, 0.1, null, null, null, null, 4, 1, null),
-          new RoundRules(4, 1.0, 1, null, null, null, null, null),
-          null);
+      JobSpec.builder()
+          .name("fit")
+          .seed(1L)
+          .rounds(1)
+          .model(
+              ModelSpec.builder()
+                  .vocabularySize(256)
+                  .width(16)
+                  .layers(1)
+                  .heads(2)
+                  .feedForwardWidth(32)
+                  .contextLength(16)
+                  .build())
+          .local(LocalTraining.builder().learningRate(0.1).batchSize(4).epochs(1).build())
+          .round(new RoundRules(4, 1.0, 1, null, null, null, null, null))
+          .build();
   private static final long MODEL_BYTES = 4L * JOB.model().config().layout().parameterCount();
 
   private static WireLimits limits(long maxBlobBytes) {

@@ -386,9 +386,4 @@ final class FakeEnd implements WireConnection {
   public long bytesSent() {
     return bytesSent;
   }
-
-  @Override
-  public Executor executor() {
-    return loop;
-  }
 }

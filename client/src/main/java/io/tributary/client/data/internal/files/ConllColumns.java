@@ -1,10 +1,8 @@
 package io.tributary.client.data.internal.files;
 
 import io.tributary.client.data.DataSource;
-import io.tributary.client.data.TextEncoding;
 import io.tributary.common.tags.Tag;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -120,13 +118,8 @@ public record ConllColumns(
    * line.
    */
   public static boolean isEvident(Path file) {
-    try (InputStream in = UnpackedBytes.of(file)) {
-      byte[] head = in.readNBytes(SAMPLE);
-      String sample =
-          new String(
-              head,
-              DecodingReader.charset(
-                  EncodingDetector.byBeginning(head).orElse(TextEncoding.UTF_8)));
+    try (DataText in = DataText.sample(file, DataSource.UTF_8)) {
+      String sample = in.head(SAMPLE);
       return sample.strip().lines().anyMatch(String::isBlank)
           && !sample.startsWith("{")
           && mostly(rows(sample), row -> row.length > 1 && Stream.of(row).anyMatch(Tag::isEvident))

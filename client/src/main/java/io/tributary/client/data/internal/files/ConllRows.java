@@ -87,6 +87,9 @@ public final class ConllRows {
           "the sentence is longer than "
               + limits.maxRowChars()
               + " characters: put an empty line after each sentence");
+    } else if (DataText.isDamaged(line)) {
+      broken = true;
+      bad.row(file, number, "the line is in another encoding");
     } else if (cells.length != columns.width()) {
       broken = true;
       bad.row(

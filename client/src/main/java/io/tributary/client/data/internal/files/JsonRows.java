@@ -82,7 +82,7 @@ public final class JsonRows {
       String line = lines.next();
       for (long number = 1; line != null; number++, line = lines.next()) {
         current = line;
-        if (line.contains(DecodingReader.UNDECODED)) {
+        if (DataText.isDamaged(line)) {
           bad.row(file, number, "the line is in another encoding");
         } else if (lines.tooLong()) {
           bad.row(

@@ -5,7 +5,6 @@ import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.FileLayout;
 import io.tributary.client.data.Rows;
-import io.tributary.client.data.TextEncoding;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.common.config.OneLine;
 import java.io.BufferedReader;
@@ -30,7 +29,7 @@ import java.util.stream.Stream;
  * what the site does not state, and keeps what it has decided.
  *
  * <pre>
- *   UnpackedBytes ─► DecodingReader ─┬► JsonRows
+ *   UnpackedBytes ─► DataText ───────┬► JsonRows
  *                                    └► CsvRows ─┬► TableHead ─► TableFooter
  *                                    BinaryRows ─┘
  * </pre>
@@ -50,7 +49,6 @@ public final class RowReader {
   private BitSet numbers;
   private String person; // of the row at hand; null if its cells are not in their places
   private Supplier<List<String>> likelyIds = List::of; // of that row
-  private boolean warnedOfEncoding;
 
   /** A reader that tells {@code bad} what is wrong with a row, and goes on with the next. */
   public RowReader(
@@ -142,10 +140,21 @@ public final class RowReader {
   /** The characters of a file that is no table. */
   public Reader text(Path file, String format) throws IOException {
     BinaryRows.requireText(file, source);
-    TextEncoding encoding = encoding(file);
+    return noted(file, format, open(file));
+  }
+
+  /** The characters of a file that is one text. Only a layout other than plain UTF-8 is noted. */
+  public Reader wholeText(Path file) throws IOException {
+    boolean packed = UnpackedBytes.isGzip(file);
+    DataText in = DataText.open(file, source.encoding(), Long.MAX_VALUE, true);
+    return packed || !in.encoding().equals(DataSource.UTF_8) ? noted(file, "text", in) : in;
+  }
+
+  private Reader noted(Path file, String format, DataText in) throws IOException {
     layouts.put(
-        file, new FileLayout(file.toString(), packed(file, format), encoding, null, null, null));
-    return open(file, encoding);
+        file,
+        new FileLayout(file.toString(), packed(file, format), in.encoding(), null, null, null));
+    return in;
   }
 
   /**
@@ -156,7 +165,14 @@ public final class RowReader {
     JsonRows rows = new JsonRows(limits, bad);
     likelyIds = () -> rows.guess(source.person());
     if (FileFormats.isJson(file) && beginsList(file)) {
-      rows.readList(file, text(file, "JSON list"), withPersons(sink, this::personOf), errors);
+      Rows.Sink<Map<String, JsonRows.Value>> decoded =
+          (in, line, item) -> {
+            if (damaged.areBlanked() && DataText.isDamaged(item.toString())) {
+              throw new BadTextException("the item is in another encoding");
+            }
+            sink.row(in, line, item);
+          };
+      rows.readList(file, text(file, "JSON list"), withPersons(decoded, this::personOf), errors);
     } else {
       rows.read(file, text(file, "JSON Lines"), withPersons(sink, this::personOf));
     }
@@ -224,25 +240,29 @@ public final class RowReader {
         return;
       }
     }
-    TextEncoding encoding = encoding(file);
     CsvDialect dialect;
-    try (Reader in = open(file, encoding)) {
+    try (Reader in = open(file)) {
       dialect = CsvDialect.detect(in, file, source, damaged);
     }
-    try (Reader in = open(file, encoding)) {
+    try (DataText in = open(file)) {
       RawRow.Source rows =
           damaged.areBlanked()
-              ? new ResumingRows(
-                  in, dialect, limits.maxRowChars(), swallowing(file, encoding, dialect))
+              ? new ResumingRows(in, dialect, limits.maxRowChars(), swallowing(file, dialect))
               : new CsvRows(in, dialect, limits.maxRowChars());
       TableHead head = new TableHead(rows, source, true);
+      // A header is no record, so it is refused under privacy too.
+      if (!head.isEmpty()
+          && head.names().stream()
+              .anyMatch(name -> DataText.isDamaged(name) || name.indexOf(0) >= 0)) {
+        throw DataText.wrongEncoding(in.encoding(), head.first().line());
+      }
       int footer = copy(file, head, dialect, header);
       layouts.put(
           file,
           new FileLayout(
               file.toString(),
               packed(file, "CSV"),
-              encoding,
+              in.encoding(),
               dialect.delimiterName(),
               head.isEmpty() ? null : head.first().line(),
               footer));
@@ -250,9 +270,8 @@ public final class RowReader {
   }
 
   /** Tells rows that two stray quotes have joined from one row, sound or not, with line breaks. */
-  private Predicate<RawRow> swallowing(Path file, TextEncoding encoding, CsvDialect dialect)
-      throws IOException {
-    try (Reader in = open(file, encoding)) {
+  private Predicate<RawRow> swallowing(Path file, CsvDialect dialect) throws IOException {
+    try (Reader in = open(file)) {
       TableHead head =
           new TableHead(
               new ResumingRows(in, dialect, limits.maxRowChars(), row -> false), source, true);
@@ -279,26 +298,8 @@ public final class RowReader {
     return UnpackedBytes.isGzip(file) ? format + " in gzip" : format;
   }
 
-  private TextEncoding encoding(Path file) throws IOException {
-    if (damaged.areBlanked()) {
-      return EncodingDetector.evident(file, source.encoding()).orElse(TextEncoding.AUTO);
-    }
-    TextEncoding found = EncodingDetector.of(file, source.encoding(), limits.maxFileBytes());
-    if (found == TextEncoding.WINDOWS_1252 && found != source.encoding() && !warnedOfEncoding) {
-      warnedOfEncoding = true;
-      warnings.warn(
-          file, "read as windows-1252: state data.encoding (--encoding) to confirm or change that");
-    }
-    return found;
-  }
-
-  private Reader open(Path file, TextEncoding encoding) throws IOException {
-    if (encoding == TextEncoding.AUTO) {
-      return new MixedEncodingReader(UnpackedBytes.of(file), limits);
-    }
-    DecodingReader reader =
-        new DecodingReader(UnpackedBytes.of(file), encoding, limits.maxFileBytes());
-    return damaged.areBlanked() ? reader.markingErrors() : reader;
+  private DataText open(Path file) throws IOException {
+    return DataText.open(file, source.encoding(), limits.maxFileBytes(), !damaged.areBlanked());
   }
 
   /**
@@ -339,8 +340,7 @@ public final class RowReader {
       likelyIds = () -> likelyCells(atHand, ids, width);
       if (row.fault() != null) {
         bad.row(file, row.line(), row.fault());
-      } else if (damaged.areBlanked()
-          && Stream.of(row.cells()).anyMatch(cell -> cell.contains(DecodingReader.UNDECODED))) {
+      } else if (damaged.areBlanked() && Stream.of(row.cells()).anyMatch(DataText::isDamaged)) {
         bad.row(file, row.line(), "the row is in another encoding");
       } else if (dialect != null && (row.width() != width || row.extent() > names.size())) {
         bad.row(file, row.line(), misfit(row, names.size(), width));

@@ -2,13 +2,11 @@ package io.tributary.client.data.internal.files;
 
 import io.tributary.client.data.DataFormat;
 import io.tributary.client.data.DataSource;
-import io.tributary.client.data.TextEncoding;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.tags.Tag;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -99,14 +97,13 @@ public final class SourceKeys {
     if (!Files.isRegularFile(location(source))) {
       return false;
     }
-    try (InputStream in = UnpackedBytes.of(location(source))) {
-      byte[] head = in.readNBytes(16 << 10);
-      TextEncoding encoding = EncodingDetector.byBeginning(head).orElse(TextEncoding.UTF_8);
-      List<String> lines = new String(head, DecodingReader.charset(encoding)).lines().toList();
+    try (DataText in = DataText.sample(location(source), source.encoding())) {
+      List<String> lines = in.head(16 << 10).lines().toList();
       return (source.text() != null
               || source.label() != null
               || source.columns() != null
-              || (encoding != TextEncoding.UTF_8 && source.encoding() == TextEncoding.AUTO))
+              || (source.encoding().equals(DataSource.UTF_8)
+                  && !in.encoding().equals(DataSource.UTF_8)))
           && 2 * lines.stream().filter(line -> line.strip().contains("\t")).count() > lines.size();
     } catch (IOException e) {
       return false; // whoever reads it says why

@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /**
  * Turns the cells of one column into four bytes each: the index of one of its first spellings, or
@@ -195,18 +194,6 @@ public final class ColumnCells {
     }
     float number = Numeral.of(text).in(style);
     return Float.isNaN(number) ? Numeral.of(text).in(NumberStyle.BY_CELL) : number;
-  }
-
-  /** Whether a cell can have come from this text. */
-  public boolean holds(int cell, String text) {
-    if (wordOf(cell) >= 0) {
-      return spellings.get(wordOf(cell)).text.equals(text);
-    }
-    if (dates != null) {
-      return cell == unspelled(DateCells.days(dates, text));
-    }
-    Numeral numeral = Numeral.of(text);
-    return Stream.of(NumberStyle.values()).anyMatch(any -> cell == unspelled(numeral.in(any)));
   }
 
   /** How often each spelling occurs, in their order: those of missing values, or the others. */

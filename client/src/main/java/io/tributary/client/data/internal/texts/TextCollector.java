@@ -12,14 +12,12 @@ import io.tributary.client.data.internal.files.DamagedRecords;
 import io.tributary.client.data.internal.files.DataProblems;
 import io.tributary.client.data.internal.files.MemoryBounds;
 import io.tributary.client.data.internal.files.SourceKeys;
-import io.tributary.client.data.internal.files.Utf8Check;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.model.Span;
 import io.tributary.common.runtime.JavaOptions;
 import io.tributary.common.runtime.LongWork;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.Reader;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
@@ -213,26 +211,11 @@ public final class TextCollector {
   }
 
   /**
-   * Reads a text that is UTF-8 already, byte for byte but for a byte-order mark, behind the others.
-   *
-   * @param size of the file, which must not change meanwhile
-   */
-  void appendUtf8(InputStream in, long size, String label) throws IOException {
-    texts.begin();
-    long start = texts.size();
-    if (Utf8Check.copy(in, size, this::write) != size) {
-      throw new BadTextException(
-          "changed its size while it was read: start again once it is still");
-    }
-    keepFile(start, label);
-  }
-
-  /**
    * Encodes a whole file behind the others, piece by piece.
    *
    * @throws BadTextException if it is no text
    */
-  void appendDecoded(Reader in, String label) throws IOException {
+  void append(Reader in, String label) throws IOException {
     texts.begin();
     long start = texts.size();
     ByteBuffer target = ByteBuffer.allocate(3 * PIECE_CHARS);

@@ -6,25 +6,18 @@ import io.tributary.client.data.DataSource;
 import io.tributary.client.data.FileLayout;
 import io.tributary.client.data.Markup;
 import io.tributary.client.data.Rows;
-import io.tributary.client.data.TextEncoding;
 import io.tributary.client.data.internal.conversations.ConversationFiles;
 import io.tributary.client.data.internal.conversations.ConversationRow;
 import io.tributary.client.data.internal.files.BadTextException;
 import io.tributary.client.data.internal.files.BinaryRows;
-import io.tributary.client.data.internal.files.DecodingReader;
-import io.tributary.client.data.internal.files.EncodingDetector;
 import io.tributary.client.data.internal.files.FileListing;
 import io.tributary.client.data.internal.files.JsonRows;
 import io.tributary.client.data.internal.files.RowReader;
 import io.tributary.client.data.internal.files.RowRemarks;
 import io.tributary.client.data.internal.files.SourceKeys;
-import io.tributary.client.data.internal.files.UnpackedBytes;
 import io.tributary.client.data.internal.files.UnreadColumns;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.Reader;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -146,31 +139,11 @@ public final class TextFiles {
   }
 
   private void readWhole(Path file, String label) throws IOException {
-    long size = Files.size(file);
-    if (size == 0) {
-      into.countEmpty();
-    } else if (!readAsUtf8(file, size, label)) {
-      try (Reader reader = rows.text(file, "text")) {
-        into.appendDecoded(reader, label);
-      }
-    }
-  }
-
-  /** Most files are UTF-8, and need no detection. */
-  private boolean readAsUtf8(Path file, long size, String label) throws IOException {
-    if (!DecodingReader.charset(source.encoding()).equals(StandardCharsets.UTF_8)) {
-      return false;
-    }
-    try (InputStream in = Files.newInputStream(file)) {
-      into.appendUtf8(in, size, label);
-      return true;
+    try (Reader reader = rows.wholeText(file)) {
+      into.append(reader, label);
     } catch (BadTextException e) {
-      BinaryRows.requireText(file, source);
-      if (!UnpackedBytes.isGzip(file)
-          && EncodingDetector.of(file, source.encoding(), size) == TextEncoding.UTF_8) {
-        throw e;
-      }
-      return false;
+      BinaryRows.requireText(file, source); // names the format, if that is the cause
+      throw e;
     }
   }
 

@@ -11,9 +11,6 @@ import org.jspecify.annotations.Nullable;
  * @param end after its last
  */
 public record TextRange(@Nullable String label, long start, long end, Markup markup) {
-  public TextRange(@Nullable String label, long start, long end) {
-    this(label, start, end, Markup.NONE);
-  }
 
   /** The label that a classifier learns; null unless it has exactly one. */
   public @Nullable String onlyLabel() {

@@ -31,11 +31,6 @@ final class ConversationData extends TextData {
   }
 
   @Override
-  public boolean isProse() {
-    return conversations.areProse();
-  }
-
-  @Override
   RecordExamples byRecord() {
     return conversations.examples(job);
   }

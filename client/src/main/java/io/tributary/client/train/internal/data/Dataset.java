@@ -91,13 +91,6 @@ public abstract class Dataset {
     return count();
   }
 
-  /**
-   * Whether a language model would learn prose from it, and no exact answers. Needs no tokenizer.
-   */
-  public boolean isProse() {
-    return false;
-  }
-
   /** Returns a record's label as text, or null if it has none. */
   public abstract @Nullable String label(int record);
 

@@ -4,6 +4,7 @@ import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataReader;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Pictures;
+import io.tributary.client.data.Resize;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableReading;
 import io.tributary.client.data.cells.Words;
@@ -12,7 +13,6 @@ import io.tributary.client.data.internal.texts.StoredTexts;
 import io.tributary.client.data.internal.texts.TextStore;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.model.Feature;
-import io.tributary.common.model.ImageSize;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.random.CounterRandom;
 import java.util.Arrays;
@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  * @param reading says what was hashed of each record
  */
 public record Fingerprints(String reading, LongStream records, List<Sketch> columns) {
-  private static final ImageSize THUMBNAIL = new ImageSize(16, 16, null);
+  private static final Resize THUMBNAIL = new Resize(16, 16);
   private static final int MAX_COLUMNS = 32;
 
   static Fingerprints ofTexts(DataSource source) {

@@ -102,11 +102,6 @@ final class PlainTextData extends TextData {
   }
 
   @Override
-  public boolean isProse() {
-    return isRunningText();
-  }
-
-  @Override
   public long roughExamples() {
     return isRunningText()
         ? StoredTexts.of(data.texts()).size() / BYTES_A_TOKEN / TextWindows.length(model)

@@ -4,7 +4,6 @@ import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.Markup;
 import io.tributary.client.data.Records;
 import io.tributary.client.data.SiteData;
-import io.tributary.client.data.TextCopies;
 import io.tributary.client.data.TextDatasets;
 import io.tributary.client.data.cells.LabelCells;
 import io.tributary.client.data.internal.files.DataProblems;
@@ -151,8 +150,7 @@ abstract class TextData extends SequenceData {
 
   @Override
   public List<DataProblem> warnings() {
-    return DataProblems.ofCopies(
-        new TextCopies(data.by(TextModelConfig.BYTES).orElseThrow()).count());
+    return DataProblems.ofCopies(data.by(TextModelConfig.BYTES).orElseThrow().copies());
   }
 
   @Override

@@ -54,8 +54,7 @@ final class CsvRowsTest {
   void textsOfSeveralColumnsAreJoinedWithoutTheEmptyOnes() {
     Path file = write("subject,body\nhi,there\n,alone\n");
     DataSource source =
-        new DataSource(
-            file.toString(), null, List.of("subject", "body"), null, null, null, null, null);
+        DataSource.builder().path(file.toString()).text(List.of("subject", "body")).build();
 
     assertThat(texts(read(source))).containsExactly("hi\nthere", "alone");
   }
@@ -64,7 +63,12 @@ final class CsvRowsTest {
   void columnsWithoutAHeaderAreNumbered() {
     Path file = Readings.write(directory.resolve("mails.tsv"), "ham\thello\nspam\tbuy\n");
     DataSource source =
-        new DataSource(file.toString(), null, List.of("2"), "1", null, null, false, null);
+        DataSource.builder()
+            .path(file.toString())
+            .text(List.of("2"))
+            .label("1")
+            .header(false)
+            .build();
 
     assertThat(texts(read(source))).containsExactly("ham:hello", "spam:buy");
   }
@@ -73,7 +77,12 @@ final class CsvRowsTest {
   void theDelimiterIsWhatTheSiteSays() {
     Path file = write("body;kind\na,b;x\n");
     DataSource source =
-        new DataSource(file.toString(), null, List.of("body"), "kind", null, ";", null, null);
+        DataSource.builder()
+            .path(file.toString())
+            .text(List.of("body"))
+            .label("kind")
+            .delimiter(";")
+            .build();
 
     assertThat(texts(read(source))).containsExactly("x:a,b");
   }
@@ -82,15 +91,12 @@ final class CsvRowsTest {
   void labelsAreMappedAndCountedAsTheSiteCallsThem() {
     Path file = write("body,kind\na,0\nb,1\nc,other\n");
     DataSource source =
-        new DataSource(
-            file.toString(),
-            null,
-            List.of("body"),
-            "kind",
-            java.util.Map.of("0", "ham", "1", "spam", "2", "x"),
-            null,
-            null,
-            null);
+        DataSource.builder()
+            .path(file.toString())
+            .text(List.of("body"))
+            .label("kind")
+            .labels(java.util.Map.of("0", "ham", "1", "spam", "2", "x"))
+            .build();
     DataReading reading = read(source);
 
     assertThat(texts(reading)).containsExactly("ham:a", "spam:b", "other:c");

@@ -28,7 +28,7 @@ class CoarseRowsTest {
               Feature.builder().name("x").knots(List.of(0.0, 1.0, 2.0, 4.0)).gap("1.5").build(),
               Feature.builder().name("c").values(List.of("p", "q", "r", "o")).unseen("o").build(),
               Feature.builder().name("z").range(List.of(-1.0, 1.0)).build()),
-          new Label("y", List.of("a", "b", "c"), null, null, null),
+          new Label("y", List.of("a", "b", "c"), null, null, null, null),
           List.of(),
           null,
           null);

@@ -35,10 +35,7 @@ public final class DraftText {
           (ObjectNode)
               YamlTree.read(text.getBytes(StandardCharsets.UTF_8), "the draft", JobSpec.class);
       JobKeys.set(wanted, "--set", Map.of(each.getKey(), each.getValue()));
-      List<String> path =
-          each.getKey().equals("task")
-              ? List.of("objective")
-              : List.of(each.getKey().split("\\.", -1));
+      List<String> path = List.of(each.getKey().split("\\.", -1));
       text =
           new DraftText(text)
               .set((MappingNode) new Yaml().compose(new StringReader(text)), path, wanted);

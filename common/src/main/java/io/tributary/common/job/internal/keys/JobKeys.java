@@ -2,9 +2,9 @@ package io.tributary.common.job.internal.keys;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.common.algorithm.UpdateRules;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
-import io.tributary.common.config.OldSpelling;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.YamlTree;
 import io.tributary.common.job.JobSpec;
@@ -17,6 +17,12 @@ import java.util.stream.Stream;
 
 /** Reads and edits a job's keys, which are named as in its file with dots between them. */
 public final class JobKeys {
+  /**
+   * Under secure aggregation, a whole job's default {@code update.max-weight} stands for 65,536.
+   * One less means itself, and needs no more bits of the masked sum.
+   */
+  public static final long MAX_MASKED_WEIGHT = UpdateRules.DEFAULT.maxWeight() - 1;
+
   private JobKeys() {}
 
   public static ObjectNode of(Record value) {
@@ -47,13 +53,39 @@ public final class JobKeys {
                     : Stream.of(each.getKey()));
   }
 
-  /** Whether the keys are a copy of a stored job, as older commands submit it. */
+  /** Whether the keys are those of a whole job, as {@code --print-config} writes it. */
   public static boolean hasAllDefaults(JsonNode job) {
     return job.has("seed")
         && (job.has("analysis")
             || Stream.of("data", "update", "aggregation", "server").allMatch(job::has))
         && Kinds.parameters(RoundRules.builder().cohort(1).build()).keySet().stream()
             .allMatch(job.path("round")::has);
+  }
+
+  /** Names the keys in which two jobs differ. A group that only the first has counts as one. */
+  public static List<String> differences(JsonNode from, JsonNode to) {
+    return Stream.concat(from.propertyStream(), to.propertyStream())
+        .map(Map.Entry::getKey)
+        .distinct()
+        .filter(name -> !from.path(name).equals(to.path(name)))
+        .flatMap(
+            name ->
+                to.path(name).isObject() && !to.path(name).isEmpty()
+                    ? differences(from.path(name), to.path(name)).stream()
+                        .map(inner -> name + "." + inner)
+                    : Stream.of(name))
+        .toList();
+  }
+
+  /** Lowers a stated weight to {@link #MAX_MASKED_WEIGHT}, and returns whether it did. */
+  public static boolean keepStatedWeight(JsonNode job) {
+    boolean looksUnstated =
+        job.at("/privacy/masked").asBoolean()
+            && job.at("/update/max-weight").asDouble() == (double) (MAX_MASKED_WEIGHT + 1);
+    if (looksUnstated) {
+      job.withObjectProperty("update").put("max-weight", MAX_MASKED_WEIGHT);
+    }
+    return looksUnstated;
   }
 
   /** Sets a key unless it has a value, and returns whether it did. */
@@ -127,10 +159,6 @@ public final class JobKeys {
   }
 
   private static String[] path(String option, String key) {
-    if (key.equals("task")) {
-      OldSpelling.noteOnce("the key task", "objective");
-      return new String[] {"objective"};
-    }
     String[] path = key.split("\\.", -1);
     for (String part : path) {
       if (part.isBlank()) {

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.head.NoisyVersion;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.job.internal.PrivateScore;
@@ -16,7 +15,7 @@ import java.util.function.IntSupplier;
 
 /**
  * The defaults of a model of a table. A job that states its rounds, its rate and its steps gets
- * none for its training, so the files that older releases accept keep their meaning.
+ * none for its training.
  */
 public final class TableDefaults {
   /** The cohort where nobody knows the sites yet. */
@@ -35,11 +34,9 @@ public final class TableDefaults {
    * Fills the open keys, and returns the reason of each.
    *
    * @param maySolve whether a linear model is solved by default
-   * @param noisy the default version of a noisy head
    * @param sites how many there are; asked only if the job leaves its cohort to them
    */
-  public static Map<String, String> fillIn(
-      JsonNode stated, boolean maySolve, NoisyVersion noisy, IntSupplier sites) {
+  public static Map<String, String> fillIn(JsonNode stated, boolean maySolve, IntSupplier sites) {
     if (!(stated instanceof ObjectNode job) || !isTable(job)) {
       return Map.of();
     }
@@ -53,7 +50,7 @@ public final class TableDefaults {
       boolean solves =
           isLinear(job) && (asksToSolve(job) || (maySolve && whyTrained(job).isEmpty()));
       solves = solves && canBeSolved(job);
-      if (solves && defaults.isPrivate() && noisy == NoisyVersion.SECOND) {
+      if (solves && defaults.isPrivate()) {
         String why = "default under a noisy head";
         defaults.fill("local.head-version", 2, why);
         defaults.fill("data.held-out-share", PrivateScore.HELD_OUT_SHARE, why);

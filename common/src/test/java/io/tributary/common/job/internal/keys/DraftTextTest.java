@@ -43,7 +43,7 @@ model: {preset: mlp}
           "model={from: a/b}",
           "purpose=\"it's\\ntwo lines\"",
           "defaults=0.3.0",
-          "task=regression");
+          "objective=regression");
 
   @Property(seed = "1")
   void theTextHasTheEditedKeysAndAllItsComments(@ForAll long seed) {

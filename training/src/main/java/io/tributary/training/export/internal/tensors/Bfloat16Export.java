@@ -20,7 +20,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
-/** Rounds a float32 export to bfloat16. {@code WeightType} is released, so it cannot grow. */
+/** Rounds a float32 export to bfloat16. */
 @NullMarked
 public final class Bfloat16Export {
   private static final int PIECE_BYTES = 1 << 16;

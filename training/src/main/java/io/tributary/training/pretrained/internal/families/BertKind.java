@@ -12,13 +12,8 @@ import io.tributary.training.mapping.TensorMapping;
 import io.tributary.training.pretrained.Checkpoint;
 import io.tributary.training.pretrained.ImportOptions;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
-import io.tributary.training.pretrained.internal.formats.Malformed;
-import io.tributary.training.pretrained.internal.formats.OnnxFile;
-import io.tributary.training.pretrained.internal.formats.OnnxGraph;
 import io.tributary.training.pretrained.internal.formats.TensorFile;
-import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /**
  * BERT (Devlin et al., 2019): learned positions, a norm after the embeddings and after each
@@ -98,62 +93,8 @@ public final class BertKind implements ModelKind {
             padding,
             false,
             family == Checkpoint.Family.CAMEMBERT ? true : null,
+            null,
             null));
-  }
-
-  /**
-   * From an ONNX file with BERT's names. Number of heads, epsilon and activation stand in its graph
-   * only, and are read from there.
-   */
-  public static ModelKind of(OnnxFile onnx) {
-    TensorFile file = onnx.tensors();
-    List<Long> words = matrix(file, "embeddings.word_embeddings.weight");
-    List<Long> positions = matrix(file, "embeddings.position_embeddings.weight");
-    int layers = 0;
-    while (file.tensors().containsKey(layer(layers) + "intermediate.dense.bias")) {
-      layers++;
-    }
-    if (layers == 0) {
-      throw missing(file, layer(0) + "intermediate.dense.bias");
-    }
-    long inner = file.tensors().get(layer(0) + "intermediate.dense.bias").size();
-    for (long size : List.of(words.get(0), words.get(1), positions.get(0), inner)) {
-      if (size < 1 || size > Integer.MAX_VALUE) {
-        throw Malformed.unsupported(file.path(), "a tensor has " + size + " rows or columns");
-      }
-    }
-    OnnxGraph graph = onnx.graph();
-    if (graph.nodes("Erf").size() != layers) {
-      throw Malformed.unsupported(
-          file.path(),
-          "its graph has "
-              + graph.nodes("Erf").size()
-              + " error functions for "
-              + layers
-              + " layers: an activation other than GELU (by erf) is not supported");
-    }
-    Sizes sizes =
-        new Sizes(
-            words.get(0).intValue(),
-            words.get(1).intValue(),
-            layers,
-            heads(file, graph),
-            (int) inner,
-            positions.get(0).intValue(),
-            epsilon(file, graph),
-            FeedForwardRules.Kind.GELU_ERF);
-    return new BertKind(
-        sizes,
-        BertTensors.anonymous(
-            bias ->
-                graph
-                    .matrixOfBias(bias)
-                    .orElseThrow(
-                        () ->
-                            Malformed.unsupported(
-                                file.path(),
-                                "no matrix product goes with " + Malformed.shown(bias)))),
-        BaseVariant.PLAIN);
   }
 
   private static ModelKind distilled(HuggingFaceConfig config, BertTensors tensors) {
@@ -168,7 +109,7 @@ public final class BertKind implements ModelKind {
             1e-12,
             config.choice("activation", "gelu", ACTIVATIONS)),
         tensors,
-        new BaseVariant(false, false, null, null, null, true));
+        new BaseVariant(false, false, null, null, null, true, null, null, null));
   }
 
   @Override
@@ -198,69 +139,5 @@ public final class BertKind implements ModelKind {
     tensors.describe(config, to);
     to.ignore(tensors.prefix() + "embeddings.position_ids"); // 0, 1, 2 …
     to.ignore("cls.predictions.decoder.weight"); // the token embedding again
-  }
-
-  private static String layer(int layer) {
-    return "encoder.layer." + layer + ".";
-  }
-
-  private static List<Long> matrix(TensorFile file, String name) {
-    return file.shape(name)
-        .filter(shape -> shape.size() == 2)
-        .orElseThrow(() -> missing(file, name));
-  }
-
-  private static RuntimeException missing(TensorFile file, String name) {
-    return Malformed.unsupported(
-        file.path(), "the matrix " + name + " is missing: only models of BERT's kind are read");
-  }
-
-  /** Keys are reshaped to (batch, positions, heads, head width). */
-  private static int heads(TensorFile file, OnnxGraph graph) {
-    return graph.consumers(layer(0) + "attention.self.key.bias", "Add").stream()
-        .flatMap(sum -> graph.consumers(sum.outputs().get(0), "Reshape").stream())
-        .filter(reshape -> reshape.inputs().size() == 2)
-        .flatMap(reshape -> graph.producer(reshape.inputs().get(1)).stream())
-        .filter(shape -> shape.operation().equals("Concat") && shape.inputs().size() == 4)
-        .flatMap(shape -> graph.producer(shape.inputs().get(2)).stream().map(node -> shape))
-        .flatMap(shape -> constant(graph, shape.inputs().get(2)).stream())
-        .filter(heads -> heads >= 1 && heads <= Integer.MAX_VALUE)
-        .map(Long::intValue)
-        .findFirst()
-        .orElseThrow(
-            () ->
-                Malformed.unsupported(
-                    file.path(), "its graph does not say how many heads layer 0 has"));
-  }
-
-  /** Exporters put a constant through an Unsqueeze. */
-  private static Optional<Long> constant(OnnxGraph graph, String name) {
-    return graph
-        .integer(name)
-        .or(
-            () ->
-                graph
-                    .producer(name)
-                    .filter(node -> node.operation().equals("Unsqueeze"))
-                    .flatMap(node -> graph.integer(node.inputs().get(0))));
-  }
-
-  /** What is added before a root is taken; the same in every norm. */
-  private static double epsilon(TensorFile file, OnnxGraph graph) {
-    List<Float> found =
-        graph.nodes("Sqrt").stream()
-            .flatMap(root -> graph.producer(root.inputs().get(0)).stream())
-            .filter(sum -> sum.operation().equals("Add"))
-            .flatMap(sum -> sum.inputs().stream())
-            .flatMap(term -> graph.single(term).stream())
-            .distinct()
-            .toList();
-    if (found.size() != 1) {
-      throw Malformed.unsupported(
-          file.path(),
-          "its graph has " + found.size() + " different epsilons in its norms, not one");
-    }
-    // As short as its decimal form: 1e-12 and not the single nearest to it.
-    return Double.parseDouble(Float.toString(found.get(0)));
   }
 }

@@ -11,11 +11,20 @@ public final class ImportChoices {
   static HeadRules headOr(ImportOptions options, HeadRules languageModel) {
     HeadRules.Kind kind = options.head() == null ? languageModel.kind() : options.head();
     if (kind == HeadRules.Kind.CLASSIFICATION) {
-      return new HeadRules(kind, null, options.pooling(), options.classes(), null);
+      return HeadRules.builder()
+          .kind(kind)
+          .pooling(options.pooling())
+          .classes(options.classes())
+          .build();
     }
     return kind == languageModel.kind() && options.classes() == null && options.pooling() == null
         ? languageModel
-        : new HeadRules(kind, languageModel.tied(), options.pooling(), options.classes(), null);
+        : HeadRules.builder()
+            .kind(kind)
+            .tied(languageModel.tied())
+            .pooling(options.pooling())
+            .classes(options.classes())
+            .build();
   }
 
   /**

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The model types that are Llama's decoder with a few options, and the defaults that transformers
- * gives their keys. Their {@link Family} is Llama, because a released enum cannot grow.
+ * gives their keys. Their {@link Family} is Llama.
  */
 @NullMarked
 public enum LlamaRelative {

@@ -68,7 +68,8 @@ public final class ModernBertKind implements ModelKind {
                 config.size("local_attention", 128) / 2,
                 rotaryBase(LOCAL, "local_rope_theta", 10_000),
                 config.choice("classifier_pooling", "cls", Map.of("cls", false, "mean", true)),
-                (siluHead || refusedEarlier) ? siluHead : null));
+                (siluHead || refusedEarlier) ? siluHead : null),
+            null);
     requireRegularLayers();
   }
 

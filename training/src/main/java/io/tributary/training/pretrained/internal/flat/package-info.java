@@ -1,5 +1,5 @@
 /**
  * Copies a checkpoint's tensors into one flat vector. Only {@code PretrainedImport} needs this, for
- * ONNX files and for jobs with {@code model.initial-weights}. New families come in as base models.
+ * jobs with {@code model.initial-weights}. New families come in as base models.
  */
 package io.tributary.training.pretrained.internal.flat;

@@ -16,7 +16,7 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * An open file of named tensors, of whatever format: {@link SafetensorsFile} and {@link OnnxFile}
+ * An open file of named tensors, of whatever format: {@link SafetensorsFile} and {@link TorchFile}
  * find where the tensors lie, and this reads them, one buffer of {@value #BUFFER_BYTES} bytes at a
  * time, to where they are wanted. The file itself is never held in memory.
  */

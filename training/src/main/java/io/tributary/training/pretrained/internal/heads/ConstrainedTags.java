@@ -16,7 +16,7 @@ public final class ConstrainedTags {
 
   private ConstrainedTags() {}
 
-  /** A job without a window may have older sites, and all sites must count alike. */
+  /** A stored job without a window keeps the tags, and so the scores, that it began with. */
   public static boolean suit(TextModelConfig model) {
     return model.head().perToken()
         && model.head().window() != null
