@@ -34,12 +34,11 @@
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2027-01-05T00:00:00Z</project.build.outputTimestamp>
-    <maven.compiler.release>17</maven.compiler.release>
-    <!-- Lint keys that only newer compilers know; see the jdk profiles below. -->
-    <lint.extra/>
-    <jvm.native.access/>
+    <maven.compiler.release>25</maven.compiler.release>
+    <jvm.native.access>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</jvm.native.access>
 
     <netty.version>4.2.22.Final</netty.version>
+    <!-- The release that Netty was built with. -->
     <netty.tcnative.version>2.0.86.Final</netty.tcnative.version>
     <protobuf.version>4.37.1</protobuf.version>
     <!-- The oldest Protobuf that a host may have, which is that of Spring Boot 4.1.0. -->
@@ -58,9 +57,9 @@
     <javac.checks>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-(test-)?sources/.* -Xep:MissingSummary:OFF -Xep:InlineMeSuggester:OFF ${nullaway}</javac.checks>
     <!-- Tests are left out, and picocli sets the fields that it knows. -->
     <nullaway>-XepOpt:NullAway:AnnotatedPackages=io.tributary -XepOpt:NullAway:UnannotatedSubPackages=io.tributary.(${before.nullaway.packages}).[A-Z]\w*,io.tributary.(${before.nullaway.classes}),\S*(Test|IT|Rehearsal) -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine</nullaway>
-    <nullaway.version>0.12.10</nullaway.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <jspecify.version>1.0.1</jspecify.version>
-    <errorprone.version>2.42.0</errorprone.version>
+    <errorprone.version>2.54.0</errorprone.version>
     <nd4j.version>1.0.0-M2.1</nd4j.version>
     <javacpp.version>1.5.7</javacpp.version>
     <!-- The releases for ND4J's JavaCPP. -->
@@ -80,19 +79,20 @@
     <nd4j.cpu.classifier>linux-x86_64-onednn-avx2</nd4j.cpu.classifier>
     <!-- We use oneDNN on linux-x86_64 only. Other platforms give it the scope test, which nobody inherits. -->
     <onednn.scope>runtime</onednn.scope>
-    <junit.version>5.13.4</junit.version>
+    <junit.version>5.14.5</junit.version>
+    <!-- Later releases print text into the output of the tests that is no result of theirs. -->
     <jqwik.version>1.9.3</jqwik.version>
     <assertj.version>3.27.7</assertj.version>
-    <archunit.version>1.4.1</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
     <sqlite.version>3.55.0.0</sqlite.version>
     <commons.csv.version>1.14.1</commons.csv.version>
     <commons.compress.version>1.28.0</commons.compress.version>
     <micrometer.version>1.18.1</micrometer.version>
-    <nimbus.oidc.version>11.39</nimbus.oidc.version>
-    <nimbus.jose.version>10.9.1</nimbus.jose.version>
+    <nimbus.oidc.version>11.39.1</nimbus.oidc.version>
+    <nimbus.jose.version>10.11.1</nimbus.jose.version>
     <jmh.version>1.37</jmh.version>
-    <djl.version>0.40.0</djl.version>
-    <onnxruntime.version>1.23.2</onnxruntime.version>
+    <djl.version>0.42.0</djl.version>
+    <onnxruntime.version>1.32.0</onnxruntime.version>
     <tests.excluded>slow</tests.excluded>
     <!-- Fault schedules of the slow tests. The quick ones play a tenth, and the heavy ones ten times as many. -->
     <tributary.schedules>1000</tributary.schedules>
@@ -110,7 +110,7 @@
          beside another one has one. Tests of real processes often wait. -->
     <tests.forks>2</tests.forks>
     <tests.processes.forks>3</tests.processes.forks>
-    <googlejavaformat.version>1.28.0</googlejavaformat.version>
+    <googlejavaformat.version>2.0.0</googlejavaformat.version>
   </properties>
 
   <dependencyManagement>
@@ -390,13 +390,13 @@
     <pluginManagement>
       <plugins>
         <plugin><artifactId>maven-clean-plugin</artifactId><version>3.5.0</version></plugin>
-        <plugin><artifactId>maven-resources-plugin</artifactId><version>3.3.1</version></plugin>
-        <plugin><artifactId>maven-install-plugin</artifactId><version>3.1.4</version></plugin>
-        <plugin><artifactId>maven-deploy-plugin</artifactId><version>3.1.4</version></plugin>
-        <plugin><artifactId>maven-site-plugin</artifactId><version>3.21.0</version></plugin>
+        <plugin><artifactId>maven-resources-plugin</artifactId><version>3.5.0</version></plugin>
+        <plugin><artifactId>maven-install-plugin</artifactId><version>3.2.0</version></plugin>
+        <plugin><artifactId>maven-deploy-plugin</artifactId><version>3.2.0</version></plugin>
+        <plugin><artifactId>maven-site-plugin</artifactId><version>3.22.0</version></plugin>
         <plugin>
           <artifactId>maven-jar-plugin</artifactId>
-          <version>3.4.2</version>
+          <version>3.5.1</version>
           <configuration>
             <archive>
               <manifest>
@@ -405,22 +405,22 @@
             </archive>
           </configuration>
         </plugin>
-        <plugin><artifactId>maven-assembly-plugin</artifactId><version>3.7.1</version></plugin>
+        <plugin><artifactId>maven-assembly-plugin</artifactId><version>3.8.0</version></plugin>
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <version>3.10.2</version>
+          <version>5.1.14</version>
         </plugin>
         <plugin>
           <artifactId>maven-compiler-plugin</artifactId>
-          <version>3.14.1</version>
+          <version>3.16.0</version>
           <configuration>
             <parameters>true</parameters>
           </configuration>
         </plugin>
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.5.4</version>
+          <version>3.7.0</version>
           <configuration>
             <!-- Most tests keep one core busy; none may depend on being alone. -->
             <forkCount>${tests.forks}</forkCount>
@@ -440,7 +440,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.5.4</version>
+          <version>3.7.0</version>
           <configuration>
             <forkCount>${tests.processes.forks}</forkCount>
             <argLine>-Xmx1g ${tests.jvm} -Dio.netty.leakDetection.level=paranoid ${jvm.native.access}</argLine>
@@ -455,7 +455,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-dependency-plugin</artifactId>
-          <version>3.9.0</version>
+          <version>3.11.0</version>
           <configuration>
             <failOnWarning>true</failOnWarning>
             <ignoredUnusedDeclaredDependencies>
@@ -473,14 +473,14 @@
             </ignoredUnusedDeclaredDependencies>
           </configuration>
         </plugin>
-        <plugin><artifactId>maven-enforcer-plugin</artifactId><version>3.6.2</version></plugin>
-        <plugin><artifactId>maven-source-plugin</artifactId><version>3.3.1</version></plugin>
+        <plugin><artifactId>maven-enforcer-plugin</artifactId><version>3.8.0</version></plugin>
+        <plugin><artifactId>maven-source-plugin</artifactId><version>3.5.0</version></plugin>
         <plugin>
           <artifactId>maven-javadoc-plugin</artifactId>
           <version>3.12.0</version>
           <configuration>
             <!-- The module training empties maven.compiler.release, on which this plugin would fail. -->
-            <release>17</release>
+            <release>25</release>
             <doclint>all,-missing</doclint>
             <failOnWarnings>true</failOnWarnings>
             <notimestamp>true</notimestamp>
@@ -492,7 +492,7 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.6.2</version>
+          <version>3.8.1</version>
         </plugin>
         <plugin><artifactId>maven-shade-plugin</artifactId><version>3.6.2</version></plugin>
         <plugin>
@@ -500,7 +500,7 @@
                when Maven stops before package, as in mvn test.
                Only files that differ are replaced, or those modules would be compiled again. -->
           <artifactId>maven-antrun-plugin</artifactId>
-          <version>3.1.0</version>
+          <version>3.2.0</version>
           <executions>
             <execution>
               <phase>generate-resources</phase>
@@ -526,7 +526,7 @@
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
-          <version>3.0.0</version>
+          <version>3.12.0</version>
           <configuration>
             <java>
               <includes>
@@ -555,10 +555,10 @@
             <configuration>
               <rules>
                 <requireMavenVersion>
-                  <version>[3.8.6,)</version>
+                  <version>[3.10,)</version>
                 </requireMavenVersion>
                 <requireJavaVersion>
-                  <version>[17,)</version>
+                  <version>[25,)</version>
                 </requireJavaVersion>
                 <dependencyConvergence/>
                 <requirePluginVersions>
@@ -635,7 +635,7 @@
           <plugin>
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>properties-maven-plugin</artifactId>
-            <version>1.3.1</version>
+            <version>1.5.0</version>
             <executions>
               <execution>
                 <phase>initialize</phase>
@@ -655,9 +655,9 @@
                 <configuration>
                   <rules>
                     <requireJavaVersion>
-                      <version>[17,26)</version>
+                      <version>[25,26)</version>
                       <level>WARN</level>
-                      <message>The linters are left out, because they do not run on JDK ${java.version}: use JDK 17 to 25 for them.</message>
+                      <message>The linters are left out, because they do not run on JDK ${java.version}: use JDK 25 for them.</message>
                     </requireJavaVersion>
                   </rules>
                 </configuration>
@@ -693,7 +693,7 @@
               <showDeprecation>true</showDeprecation>
               <compilerArgs>
                 <!-- classfile: Commons CSV names an annotation that it does not bring along. -->
-                <arg>-Xlint:all,-processing,-serial,-options,-classfile${lint.extra}</arg>
+                <arg>-Xlint:all,-processing,-serial,-options,-classfile,-this-escape</arg>
                 <!-- What would fail the javadoc of a release fails here. -->
                 <arg>-Xdoclint:all/protected,-missing</arg>
                 <arg>${javac.strict}</arg>
@@ -773,25 +773,6 @@
         <lint.skip>true</lint.skip>
         <javac.strict>-nowarn</javac.strict>
         <javac.checks>-XDcompilePolicy=byTodo</javac.checks>
-      </properties>
-    </profile>
-    <profile>
-      <!-- JDK 21 and later lint what a record or a builder does in its constructor; 17 does not know the key. -->
-      <id>jdk21-lint</id>
-      <activation>
-        <jdk>[21,)</jdk>
-      </activation>
-      <properties>
-        <lint.extra>,-this-escape</lint.extra>
-      </properties>
-    </profile>
-    <profile>
-      <id>jdk24-native-access</id>
-      <activation>
-        <jdk>[24,)</jdk>
-      </activation>
-      <properties>
-        <jvm.native.access>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</jvm.native.access>
       </properties>
     </profile>
     <profile>

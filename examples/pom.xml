@@ -68,7 +68,7 @@
         <!-- The project in java/ stands alone. It is compiled here too, so that the linters see it. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>build-helper-maven-plugin</artifactId>
-        <version>3.6.0</version>
+        <version>3.9.1</version>
         <executions>
           <execution>
             <id>java-project</id>

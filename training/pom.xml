@@ -159,13 +159,13 @@
           <execution>
             <id>default-compile</id>
             <configuration>
-              <release>17</release>
+              <release>25</release>
             </configuration>
           </execution>
           <execution>
             <id>default-testCompile</id>
             <configuration>
-              <release>17</release>
+              <release>25</release>
             </configuration>
           </execution>
           <!-- Apart, because an incubating module always draws a warning, and no earlier release has it whole. -->
@@ -178,8 +178,8 @@
               <compileSourceRoots>
                 <root>${project.basedir}/src/main/simd</root>
               </compileSourceRoots>
-              <source>17</source>
-              <target>17</target>
+              <source>25</source>
+              <target>25</target>
               <proc>none</proc>
               <showWarnings>false</showWarnings>
               <useIncrementalCompilation>false</useIncrementalCompilation>

@@ -40,20 +40,20 @@
       <!-- For lossless JPEG alone. -->
       <groupId>com.twelvemonkeys.imageio</groupId>
       <artifactId>imageio-jpeg</artifactId>
-      <version>3.15.0</version>
+      <version>3.15.3</version>
       <optional>true</optional>
     </dependency>
     <dependency>
       <!-- Java's own reader of TIFF lacks BigTIFF, and the usual compression of 16 bits. -->
       <groupId>com.twelvemonkeys.imageio</groupId>
       <artifactId>imageio-tiff</artifactId>
-      <version>3.15.0</version>
+      <version>3.15.3</version>
       <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>com.twelvemonkeys.imageio</groupId>
       <artifactId>imageio-webp</artifactId>
-      <version>3.15.0</version>
+      <version>3.15.3</version>
       <optional>true</optional>
     </dependency>
   </dependencies>

@@ -19,12 +19,12 @@
     <dependency>
       <groupId>org.springframework.ai</groupId>
       <artifactId>spring-ai-openai</artifactId>
-      <version>2.0.2</version>
+      <version>2.1.1</version>
     </dependency>
     <dependency>
       <groupId>org.springframework.ai</groupId>
       <artifactId>spring-ai-client-chat</artifactId>
-      <version>2.0.2</version>
+      <version>2.1.1</version>
     </dependency>
   </dependencies>
 </project>
